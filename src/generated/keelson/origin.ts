@@ -60,6 +60,11 @@ export interface Origin {
   readonly inheritsIfNew: boolean
   /** The settings that the current members last announced, sorted by member ID. */
   readonly memberSettings: readonly MemberSettings[]
+  /**
+   * The revision at which a restored or forced cluster began: `source_revision` plus the skipped revisions. 0 if it is unknown.
+   * Releases up to 0.8 do not write this field, and drop it when they update the record.
+   */
+  readonly startRevision: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -77,6 +82,7 @@ export interface OriginInit {
   readonly isFoundedEmpty?: boolean | undefined
   readonly inheritsIfNew?: boolean | undefined
   readonly memberSettings?: readonly MemberSettingsInit[] | undefined
+  readonly startRevision?: number | undefined
 }
 
 export const Origin: Codec<Origin, OriginInit> = {
@@ -156,6 +162,9 @@ export function sizeOrigin(m: OriginInit): number {
       bytes += 1 + keep(reserve(), sizeMemberSettings(item))
     }
   }
+  if (m.startRevision !== undefined && m.startRevision !== 0) {
+    bytes += 2 + sizeNumber(m.startRevision)
+  }
   return bytes
 }
 
@@ -222,6 +231,11 @@ export function writeOrigin(m: OriginInit, buffer: Buffer, start: number): numbe
       at = writeMemberSettings(item, buffer, at)
     }
   }
+  if (m.startRevision !== undefined && m.startRevision !== 0) {
+    buffer[at++] = 160
+    buffer[at++] = 1
+    at = writeNumber(buffer, at, m.startRevision)
+  }
   return at
 }
 
@@ -239,6 +253,7 @@ const fieldsOfOrigin: FieldNames = {
   11: 'is_founded_empty',
   12: 'inherits_if_new',
   14: 'member_settings',
+  20: 'start_revision',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -256,6 +271,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
   let isFoundedEmpty: boolean = false
   let inheritsIfNew: boolean = false
   const memberSettings: MemberSettings[] = earlier === undefined ? [] : (earlier.memberSettings as MemberSettings[])
+  let startRevision: number = 0
   if (earlier !== undefined) {
     id = earlier.id
     kind = earlier.kind
@@ -267,6 +283,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     index = earlier.index
     isFoundedEmpty = earlier.isFoundedEmpty
     inheritsIfNew = earlier.inheritsIfNew
+    startRevision = earlier.startRevision
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -319,6 +336,9 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
         r.leave(outer)
         break
       }
+      case 160:
+        startRevision = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.origin.Origin', fieldsOfOrigin)
     }
@@ -337,6 +357,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     isFoundedEmpty,
     inheritsIfNew,
     memberSettings,
+    startRevision,
   }
 }
 
@@ -355,6 +376,7 @@ export function createOrigin(init?: OriginInit): Origin {
     isFoundedEmpty: init?.isFoundedEmpty ?? false,
     inheritsIfNew: init?.inheritsIfNew ?? false,
     memberSettings: init?.memberSettings?.map((item) => createMemberSettings(item)) ?? [],
+    startRevision: init?.startRevision ?? 0,
   }
 }
 
@@ -376,6 +398,7 @@ export function toJsonOrigin(m: OriginInit, lists: ListsToJson = eagerLists): Js
   if (m.inheritsIfNew !== undefined && m.inheritsIfNew) json['inherits_if_new'] = m.inheritsIfNew
   if (m.memberSettings !== undefined && m.memberSettings.length > 0)
     json['member_settings'] = lists(m.memberSettings, (item) => toJsonMemberSettings(item, lists))
+  if (m.startRevision !== undefined && m.startRevision !== 0) json['start_revision'] = String(m.startRevision)
   return json
 }
 
@@ -409,6 +432,10 @@ export function fromJsonOrigin(json: unknown, depth = 0): Origin {
       pick(from, 'member_settings', 'memberSettings'),
       'keelson.origin.Origin.member_settings',
       (item) => fromJsonMemberSettings(item, depth + 1),
+    ),
+    startRevision: fromInt64Number(
+      pick(from, 'start_revision', 'startRevision'),
+      'keelson.origin.Origin.start_revision',
     ),
   }
 }

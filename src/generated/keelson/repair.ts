@@ -145,6 +145,12 @@ export interface ConditionResponse {
   readonly claimsQueueKeys: boolean
   /** The lowest revision at which a watch can start. */
   readonly oldestRevision: number
+  /**
+   * The revision at which the member's restored cluster began, and how many revisions the restore skipped. Both are 0 if the
+   * cluster was not restored, or the member does not know. Release 0.8 sends 0.
+   */
+  readonly startRevision: number
+  readonly skippedRevisions: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -160,6 +166,8 @@ export interface ConditionResponseInit {
   readonly emptyOriginId?: string | undefined
   readonly claimsQueueKeys?: boolean | undefined
   readonly oldestRevision?: number | undefined
+  readonly startRevision?: number | undefined
+  readonly skippedRevisions?: number | undefined
 }
 
 export const ConditionResponse: Codec<ConditionResponse, ConditionResponseInit> = {
@@ -229,6 +237,12 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.oldestRevision !== undefined && m.oldestRevision !== 0) {
     bytes += 1 + sizeNumber(m.oldestRevision)
   }
+  if (m.startRevision !== undefined && m.startRevision !== 0) {
+    bytes += 1 + sizeNumber(m.startRevision)
+  }
+  if (m.skippedRevisions !== undefined && m.skippedRevisions !== 0) {
+    bytes += 1 + sizeNumber(m.skippedRevisions)
+  }
   return bytes
 }
 
@@ -280,6 +294,14 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 96
     at = writeNumber(buffer, at, m.oldestRevision)
   }
+  if (m.startRevision !== undefined && m.startRevision !== 0) {
+    buffer[at++] = 104
+    at = writeNumber(buffer, at, m.startRevision)
+  }
+  if (m.skippedRevisions !== undefined && m.skippedRevisions !== 0) {
+    buffer[at++] = 112
+    at = writeNumber(buffer, at, m.skippedRevisions)
+  }
   return at
 }
 
@@ -295,6 +317,8 @@ const fieldsOfConditionResponse: FieldNames = {
   10: 'empty_origin_id',
   11: 'claims_queue_keys',
   12: 'oldest_revision',
+  13: 'start_revision',
+  14: 'skipped_revisions',
 }
 
 export function readConditionResponse(r: Reader): ConditionResponse {
@@ -309,6 +333,8 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   let emptyOriginId: string = ''
   let claimsQueueKeys: boolean = false
   let oldestRevision: number = 0
+  let startRevision: number = 0
+  let skippedRevisions: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -346,6 +372,12 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 96:
         oldestRevision = r.int64Number()
         break
+      case 104:
+        startRevision = r.int64Number()
+        break
+      case 112:
+        skippedRevisions = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.repair.ConditionResponse', fieldsOfConditionResponse)
     }
@@ -362,6 +394,8 @@ export function readConditionResponse(r: Reader): ConditionResponse {
     emptyOriginId,
     claimsQueueKeys,
     oldestRevision,
+    startRevision,
+    skippedRevisions,
   }
 }
 
@@ -378,6 +412,8 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     emptyOriginId: init?.emptyOriginId ?? '',
     claimsQueueKeys: init?.claimsQueueKeys ?? false,
     oldestRevision: init?.oldestRevision ?? 0,
+    startRevision: init?.startRevision ?? 0,
+    skippedRevisions: init?.skippedRevisions ?? 0,
   }
 }
 
@@ -395,6 +431,9 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') json['empty_origin_id'] = m.emptyOriginId
   if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) json['claims_queue_keys'] = m.claimsQueueKeys
   if (m.oldestRevision !== undefined && m.oldestRevision !== 0) json['oldest_revision'] = String(m.oldestRevision)
+  if (m.startRevision !== undefined && m.startRevision !== 0) json['start_revision'] = String(m.startRevision)
+  if (m.skippedRevisions !== undefined && m.skippedRevisions !== 0)
+    json['skipped_revisions'] = String(m.skippedRevisions)
   return json
 }
 
@@ -431,6 +470,14 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     oldestRevision: fromInt64Number(
       pick(from, 'oldest_revision', 'oldestRevision'),
       'keelson.repair.ConditionResponse.oldest_revision',
+    ),
+    startRevision: fromInt64Number(
+      pick(from, 'start_revision', 'startRevision'),
+      'keelson.repair.ConditionResponse.start_revision',
+    ),
+    skippedRevisions: fromInt64Number(
+      pick(from, 'skipped_revisions', 'skippedRevisions'),
+      'keelson.repair.ConditionResponse.skipped_revisions',
     ),
   }
 }

@@ -50,6 +50,12 @@ export async function readChainEnds(archive: Archive): Promise<Extents> {
   return inventory.readExtents(selected)
 }
 
+/** Returns the highest revision in any branch. */
+export async function readHighestRevision(root: Archive): Promise<number> {
+  const branches = await readBranches(root, readChainEnds)
+  return Math.max(0, ...branches.flatMap(({ extents }) => extents.map(({ last }) => last.revision)))
+}
+
 /** The name depends on the cluster, so that two archivers of one cluster meet, and one of them exits. */
 export function nameBranch(root: Archive, { origin, clusterId }: Writer, taken: readonly Archive[]): Archive {
   for (let number = 1; ; number++) {

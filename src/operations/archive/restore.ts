@@ -9,11 +9,14 @@ import { createHash } from 'node:crypto'
 import { LeaseRow } from '../../generated/keelson/etcd_files.ts'
 import { encodeCompactionMarker, metaKeys, u64 } from '../../state/etcd-database/buckets.ts'
 import { readBucket } from '../../state/etcd-database/database.ts'
+import { isSavedForFeed } from '../../state/etcd-database/skip-marks.ts'
 import { revisionKeyBytesMax, writeSmallBuckets } from '../../state/etcd-database/snapshot.ts'
 import { handleEachKind } from '../../state/etcd-database/state-kinds.ts'
+import { defaultRevisionBump } from '../../state/mvcc/types/revision-bump.ts'
 import type { Row } from '../../storage/engine/engine.ts'
 import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { BoltWriter, type BucketSize } from '../../storage/etcd-files/bolt/writer.ts'
+import { hasRaisedRevision } from '../lineage/inference.ts'
 import { type HistoryRow, readHistory } from './history.ts'
 import type { Replay } from './replay.ts'
 import type { StateChange } from './segment.ts'
@@ -21,9 +24,17 @@ import type { StateChange } from './segment.ts'
 /** For a lease that ended before the archiver could read its TTL. Its keys expire this long after a restore. */
 const unknownTtlSeconds = 60
 
-/** Yields the bytes of a file as `snapshot save` would have written it at the replay's point. */
-export async function* buildSnapshot(replay: Replay): AsyncGenerator<Buffer> {
+/**
+ * Yields the bytes of a file as `snapshot save` would have written it at the replay's point.
+ * @param highestRevision of the whole archive. If a later recovery has skipped revisions, the file tells a restore to skip those too.
+ */
+export async function* buildSnapshot(replay: Replay, highestRevision = 0): AsyncGenerator<Buffer> {
   const { buckets, compactRevision } = await replayState(replay)
+  if (hasRaisedRevision({ revision: highestRevision - replay.reached.revision })) {
+    const key = Buffer.from(metaKeys.minRevision)
+    const others = (buckets.get('meta') ?? []).filter((row) => !row.key.equals(key))
+    buckets.set('meta', sortRows([...others, { key, value: u64(BigInt(highestRevision + defaultRevisionBump)) }]))
+  }
   const { survives, size } = await planCompaction(replay, compactRevision)
   const shape = writeSmallBuckets(new BoltWriter(), buckets, size).finish()
   const writer = writeSmallBuckets(new BoltWriter(shape), buckets, size)
@@ -75,7 +86,10 @@ async function replayState(replay: Replay): Promise<{ buckets: Map<string, reado
   }
   if (buckets.get('keelson_quotas')?.length === 0) buckets.delete('keelson_quotas')
   buckets.set('lease', sortRows([...leases].map(([id, value]) => ({ key: u64(BigInt(id)), value }))))
-  buckets.set('meta', withCompactionMarkers(buckets.get('meta') ?? [], compactRevision))
+  // Only the base itself can start a feed's target. With its version, a restore would skip no revisions.
+  const dropped = (await isSavedForFeed(replay.base)) ? metaKeys.storageVersion : undefined
+  const meta = (buckets.get('meta') ?? []).filter(({ key }) => key.toString() !== dropped)
+  buckets.set('meta', withCompactionMarkers(meta, compactRevision))
   buckets.set('alarm', [])
   return { buckets, compactRevision }
 }

@@ -58,7 +58,10 @@ export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'co
   if (member === undefined) return true
   // A restore under the controller raises the revision, and marks it as compacted.
   const { compactRevision } = member.machine.store
-  const initialRevision = config.managed && compactRevision >= defaultRevisionBump ? compactRevision : firstRevision
+  const restoredRevision = config.managed && compactRevision >= defaultRevisionBump ? compactRevision : firstRevision
+  // A store that has never held a key remains new after a skip of revisions.
+  const { sourceRevision, startRevision } = member.machine.membership.origin
+  const initialRevision = Math.max(restoredRevision, sourceRevision === firstRevision ? startRevision : 0)
   return !member.auth.enabled && member.acceptsWrites && member.revision <= initialRevision
 }
 

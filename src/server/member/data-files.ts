@@ -44,7 +44,9 @@ export const memberNames = {
   /** Temporary: the test write after a disk failure. */
   diskProbe: 'disk-probe.tmp',
   /** One of these exists while `--force-new-cluster` changes the data. */
-  forcingMarkers: { keepRevisions: 'going-alone', skipRevisions: 'going-alone.skipping' },
+  forcingMarkers: { byOperator: 'going-alone', byController: 'going-alone.skipping' },
+  /** Followed by `REVISION.snap`: the history that `--force-new-cluster` has compacted. Only the operator deletes it. */
+  keptHistoryPrefix: 'before-skip.',
   /** Exists if the previous start had `--force-new-cluster`. */
   forceRecord: 'force-new-cluster.done',
   /** Exists if the image has started this member on Bitnami's default address. */
@@ -96,6 +98,10 @@ export function stateDirectories(member: string): StateDirectories {
     next: join(member, 'state.next'),
     old: join(member, 'state.old'),
   }
+}
+
+export function keptHistoryPath(member: string, revision: number): string {
+  return join(member, `${memberNames.keptHistoryPrefix}${revision}.snap`)
 }
 
 export function damageMarkerPath(member: string): string {

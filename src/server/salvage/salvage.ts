@@ -5,12 +5,10 @@
  * 2. If rows are damaged, repeat that with the state from before the damage. If the log reaches back that far, it
  *    rebuilds the damaged rows, and nothing is lost.
  */
-import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { setImmediate as yieldToLoop } from 'node:timers/promises'
 import { realFiles } from '../../platform/io/real-files.ts'
-import { lowestClusterVersion } from '../../state/cluster/versions.ts'
-import { openEtcdSnapshot } from '../../state/etcd-database/snapshot.ts'
+import { readSnapshotFile } from '../../state/etcd-database/snapshot.ts'
 import { openEngine } from '../../storage/engine/open.ts'
 import { openDumpSource } from '../../storage/engine/salvage/dump-source.ts'
 import { openRocksDbSource } from '../../storage/engine/salvage/rocksdb-source.ts'
@@ -137,16 +135,7 @@ function summarize({ machine, copied, replayed }: Rebuilt, location: SourceLocat
     entriesReplayed,
     warnings,
     losses,
-    fileChunks: () => fileChunks(machine),
+    fileChunks: () => readSnapshotFile(machine.engine, machine.membership.version),
     [Symbol.asyncDispose]: () => machine.close(),
   }
-}
-
-async function* fileChunks({ engine, membership: { version = '' } }: StateMachine): AsyncGenerator<Buffer> {
-  const digest = createHash('sha256')
-  for await (const chunk of (await openEtcdSnapshot(engine, version === lowestClusterVersion ? '' : version)).chunks) {
-    digest.update(chunk)
-    yield chunk
-  }
-  yield digest.digest()
 }

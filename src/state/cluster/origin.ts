@@ -93,8 +93,11 @@ export function ifAssigned(origin: Origin): Origin | undefined {
   return origin.id === '' ? undefined : origin
 }
 
-/** Returns the record, without an ID, of a history that begins with another history's data. */
-export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Provenance): Origin {
+/**
+ * Returns the record, without an ID, of a history that begins with another history's data.
+ * @param skipped the number of revisions between that data and the new history
+ */
+export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Provenance, skipped = 0): Origin {
   const { name: source = '', origin = adoptedOrigin, revision, predecessors = [] } = from
   const id = origin.id || from.fallbackId
   const parent = id === undefined ? [] : [{ id, revision, timeMs: 0, start: '', isSource: true }]
@@ -102,7 +105,7 @@ export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Prov
   // A replica need not assume a setting, because it can ask its source later.
   const inheritsIfNew = wasIfNewActive(origin, kind === 'replica' ? 'never' : from.compactToFit)
   return Origin.create({
-    ...{ kind, source, sourceRevision: revision, version: 1, inheritsIfNew },
+    ...{ kind, source, sourceRevision: revision, startRevision: revision + skipped, version: 1, inheritsIfNew },
     predecessors: mergePredecessors([...parent, ...others, ...inheritPredecessors(origin)]),
   })
 }
@@ -112,6 +115,7 @@ export function promoteOrigin(origin: Origin, source: HistoryEnd, timeMs: number
   return {
     ...origin,
     isFoundedEmpty: false,
+    startRevision: 0,
     ...{ kind: 'promoted', timeMs, source: '', sourceRevision: source.revision, version: origin.version + 1 },
     predecessors: mergePredecessors([{ start: '', ...source, isSource: true }, ...inheritPredecessors(origin)]),
   }

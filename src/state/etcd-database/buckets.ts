@@ -38,6 +38,8 @@ export const metaKeys = {
   storageVersion: 'storageVersion',
   scheduledCompaction: 'scheduledCompactRev',
   finishedCompaction: 'finishedCompactRev',
+  /** Keelson's own, in a snapshot from an archive that has seen a later recovery. See `BackupState.minRevision`. */
+  minRevision: 'keelsonMinRevision',
 } as const
 
 export const authKeys = { enabled: 'authEnabled', revision: 'authRevision' } as const
@@ -55,7 +57,7 @@ export const sharedBuckets = {
  * snapshot. etcd 3.6 does not start from a database that is marked 3.7, although the schema is the same. etcd 3.7
  * upgrades the version, and etcd 3.5 ignores it.
  */
-const feedTargetVersion = '3.6.0'
+export const feedTargetVersion = '3.6.0'
 
 /**
  * Returns all buckets except `key`, with sorted rows. They fit in memory because the member already holds the same data

@@ -4,6 +4,7 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import { SnapshotFile, type SnapshotSource } from '../../storage/etcd-files/snapshot-file.ts'
 import type { Provenance } from '../cluster/origin.ts'
 import { EtcdDatabase } from './database.ts'
+import { readMinRevision } from './skip-marks.ts'
 
 /**
  * Opens the database in a snapshot file. The caller must close it.
@@ -24,6 +25,8 @@ export interface BackupState extends Pick<Engine, 'scan'>, AsyncDisposable {
   provenance(): Promise<Provenance>
   /** The lowest revision at which the new cluster may start. Set if clients may have seen revisions far above the backup's. */
   readonly minRevision?: number
+  /** True if the snapshot was saved for the target of a feed, which must continue from its revision. */
+  readonly isForFeedTarget?: boolean
   /** Set if the new cluster follows the old one. It then keeps the old cluster's revision. */
   readonly replica?: ReplicaState
 }
@@ -36,6 +39,7 @@ export async function openSnapshotCopy(copy: AsyncDisposable & SnapshotSource): 
     const state = await openSnapshotDatabase(file)
     return {
       scan: (range) => state.scan(range),
+      minRevision: await readMinRevision(state),
       revision: () => state.revision(),
       provenance: () => state.provenance(),
       async [Symbol.asyncDispose]() {

@@ -13,6 +13,7 @@ import { parseUrls } from '../../server/config/urls.ts'
 import { etcdDatabasePath, walDirectory } from '../../server/member/data-files.ts'
 import { adoptedOrigin, listVoterSettings, wasIfNewActive } from '../../state/cluster/origin.ts'
 import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
+import { defaultRevisionBump } from '../../state/mvcc/types/revision-bump.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
 import type { Session } from './shared/session.ts'
@@ -43,6 +44,10 @@ Keys and their revisions, leases, users, roles and alarms come from the snapshot
 For a multi-member cluster, run the command once per member with the same file, --initial-cluster and token, and start each
 member with its --name and --data-dir. The file's SHA-256 is verified first, and the directory is created atomically.
 
+The new cluster skips one billion revisions and marks them as compacted, so that clients never see a revision twice and watchers
+list their keys again. The older history stays in the snapshot, where 'revert --from-snapshot' reads it. A snapshot that was
+saved for the target of a feed skips nothing.
+
 ${directoryHelp}
 
 ${storeHelp}`,
@@ -57,20 +62,26 @@ ${storeHelp}`,
     'initial-advertise-peer-urls': text('URLs at which the other members reach the new member', defaultPeerUrl),
     'skip-hash-check': bool('Accept a file whose checksum is missing or wrong'),
     'drop-v2-data': bool("Restore etcd's member/snap/db although the files next to it hold keys of the v2 API"),
-    'bump-revision': integer('Number of revisions to skip, so that clients never see one twice'),
+    'bump-revision': {
+      ...integer(
+        'Number of revisions to skip, so that clients never see one twice. 0 keeps the revision and the history',
+      ),
+      shownFallback: String(defaultRevisionBump),
+    },
     'mark-compacted': bool(
       'Compact at the new revision, so that watchers list again ' + '(use it together with --bump-revision)',
     ),
     'storage-engine': engine,
     'initial-memory-map-size': integer('Ignored; accepted for compatibility with etcdutl'),
   },
-  async run({ args, flags, session }) {
+  async run({ args, flags, session, given }) {
     const path = singleArgument(args, 'snapshot restore requires exactly one argument')
     const bumpRevision = flags['bump-revision']
     if (bumpRevision < 0) throw badArguments(`--bump-revision must not be negative, is ${bumpRevision}`)
     if (bumpRevision > 0 !== flags['mark-compacted']) {
       throw badArguments('--mark-compacted required if --revision-bump > 0')
     }
+    const isExplicit = given.has('bump-revision') || given.has('mark-compacted')
     const { name } = flags
     const initialCluster = parseInitialCluster(flags['initial-cluster'])
     const dataDir = flags['data-dir'] || `${name}.etcd`
@@ -85,20 +96,25 @@ ${storeHelp}`,
       const { SnapshotFile } = await import('../../storage/etcd-files/snapshot-file.ts')
       const { restoreBackup } = await import('../../server/member/start/restore-backup.ts')
       using progress = showProgress({ label: `restoring ${path}` })
-      const { memberId, clusterId, revision, rows } = await restoreBackup({
+      const { memberId, clusterId, revision, skippedRevisions, rows } = await restoreBackup({
         files: realFiles,
         clock: realClock,
         openState: async () => {
           const checked = !flags['skip-hash-check']
           copy = await openSource(path, flags, session)
           const { openSnapshotDatabase } = await import('../../state/etcd-database/open-snapshot.ts')
+          const { isSavedForFeed, readMinRevision } = await import('../../state/etcd-database/skip-marks.ts')
           const file = await SnapshotFile.open(copy, (bytes) => progress.add(bytes))
           progress.setTotal(checked ? file.databaseBytes * 2 : file.databaseBytes)
           if (checked) await file.verify()
           const database = await openSnapshotDatabase(file)
           try {
-            if (bumpRevision === 0) historyNote = await describeHistory(database)
-            return database
+            historyNote = await describeHistory(database)
+            const marks = {
+              isForFeedTarget: await isSavedForFeed(database),
+              minRevision: await readMinRevision(database),
+            }
+            return Object.assign(database, marks)
           } catch (error) {
             await database[Symbol.asyncDispose]()
             throw error
@@ -110,14 +126,15 @@ ${storeHelp}`,
         name,
         initialCluster,
         token: flags['initial-cluster-token'],
-        bumpRevision,
+        bumpRevision: isExplicit ? bumpRevision : undefined,
       })
       progress.clear()
       session.printStderr(
         `restored snapshot ${path} to ${dataDir}: ${rows} rows, revision ${revision}, ` +
           `member ${hexId(memberId)} of cluster ${hexId(clusterId)}`,
       )
-      if (historyNote !== undefined) session.printStderr(historyNote)
+      if (!isExplicit) session.printStderr(describeDefaultSkip(skippedRevisions))
+      if (skippedRevisions === 0 && historyNote !== undefined) session.printStderr(historyNote)
     } catch (cause) {
       if (!(cause instanceof Error) || cause instanceof Failure) throw cause
       throw new Failure(ExitCode.Error, cause.message, { cause })
@@ -126,6 +143,17 @@ ${storeHelp}`,
     }
   },
 })
+
+/** A snapshot cannot know what has happened since it was saved, so the note says when the default is too low. */
+function describeDefaultSkip(skipped: number): string {
+  const remedy = `restore every member with --bump-revision ${skipped + defaultRevisionBump} --mark-compacted`
+  if (skipped === 0)
+    return `Note: skipped no revisions, because this snapshot was saved for the target of a feed. To recover a cluster from it instead, ${remedy}`
+  return (
+    `Note: skipped ${skipped} revisions, so watchers must list their keys again. If another recovery has served clients since this ` +
+    `snapshot was saved, they may have seen these revisions: ${remedy}, and add ${defaultRevisionBump} for each further recovery`
+  )
+}
 
 /** Returns a note if the snapshot has history, and its cluster may have removed history to fit. */
 async function describeHistory(database: EtcdDatabase): Promise<string | undefined> {

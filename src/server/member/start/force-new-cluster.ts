@@ -5,8 +5,10 @@
  * 1. Its whole log is treated as committed. An entry not known to be committed may have been acknowledged by the lost
  *    members, or by this member if it was alone. An unacknowledged entry may take effect, like any request that got no
  *    response. Only this member's own removal is skipped or undone.
- * 2. All other members are removed permanently, as if they had been removed one by one.
- * 3. The log restarts after the resulting state. The cluster keeps its id, and gets a new origin.
+ * 2. If the lost members may have had newer writes, the history is saved to a file: see `keep-history.ts`.
+ * 3. All other members are removed permanently, as if they had been removed one by one. The same write skips revisions if step 2
+ *    applied, so that clients cannot mistake new revisions for lost ones. A repeated attempt therefore skips none.
+ * 4. The log restarts after the resulting state. The cluster keeps its id, and gets a new origin.
  *
  * Once these steps have changed any data, the member cannot rejoin its old peers. If they are interrupted, the next
  * start therefore completes them, even without the flag. A later start ignores the flag: see `force-record.ts`.
@@ -14,13 +16,16 @@
 
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
+import { quoteShellWord } from '../../../base/shell-word.ts'
 import { decodeConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { emptyConfState, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import { type Entry, isConfChange, noData } from '../../../consensus/raft/entry.ts'
 import type { Origin } from '../../../generated/keelson/origin.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
-import { deriveOrigin, unbounded } from '../../../state/cluster/origin.ts'
+import type { Membership } from '../../../state/cluster/membership.ts'
+import { deriveOrigin, isKind, unbounded } from '../../../state/cluster/origin.ts'
+import { hasSource } from '../../../state/cluster/replica-state.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
 import { memberNames, stateDirectories } from '../data-files.ts'
@@ -28,20 +33,23 @@ import { isRegionMember } from '../regions-port.ts'
 import { openStateEngine, type StartOptions, stateMachineOptions, walOptions } from '../start-options.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import { decodeIdentity, loadRaftLog, type OpenedLog } from './bootstrap.ts'
-import { skipRevisions } from './import-backup.ts'
 import type { JoinOptions } from './join.ts'
+import { keepHistory } from './keep-history.ts'
 import { openOfflineMachine } from './offline-machine.ts'
 import { checkClusterIsDown, type OwnUrls } from './survey.ts'
 
-/** `skipRevisions` bumps the revision, so that clients cannot mistake new revisions for lost ones. */
-export type ForceNewClusterMode = 'keepRevisions' | 'skipRevisions'
+/**
+ * The controller's quorum recovery always skips revisions, and is known to have stopped the old cluster. It saves no history,
+ * because its runbook takes a backup first, and a pod's volume may have no room.
+ */
+export type ForceNewClusterMode = 'byOperator' | 'byController'
 
 /** Returns the mode of an interrupted `--force-new-cluster`, or undefined if there was none. */
 export async function findInterruptedForceNewCluster(
   files: Files,
   member: string,
 ): Promise<ForceNewClusterMode | undefined> {
-  for (const mode of ['skipRevisions', 'keepRevisions'] as const) {
+  for (const mode of ['byController', 'byOperator'] as const) {
     if ((await files.stat(join(member, memberNames.forcingMarkers[mode]))) !== undefined) return mode
   }
   return undefined
@@ -69,26 +77,24 @@ export async function runForceNewCluster(options: ForceNewClusterOptions, mode: 
   }
   const marker = join(directory.member, memberNames.forcingMarkers[mode])
   await files.makeDirectory(marker)
-  await forceNewCluster(options, machine, log, memberId, mode)
-  const { revision } = machine.store
-  await machine.close()
-  if (mode === 'skipRevisions') {
-    const closed = await openStateEngine(options, engine.directory)
-    await skipRevisions(closed, revision).finally(() => closed.close())
+  try {
+    await forceNewCluster(options, machine, log, memberId, mode)
+  } finally {
+    await machine.close().finally(() => log.wal.close())
   }
-  await log.wal.close()
   await files.remove(marker)
   await files.syncDirectory(directory.member)
 }
 
-/** Steps 1 to 3 above. `machine` is not running, and `log` holds the WAL's contents from when it was opened. */
+/** Steps 1 to 4 above. `machine` is not running, and `log` holds the WAL's contents from when it was opened. */
 async function forceNewCluster(
-  { config, logger }: ForceNewClusterOptions,
+  options: ForceNewClusterOptions,
   machine: StateMachine,
   log: OpenedWal,
   memberId: bigint,
   mode: ForceNewClusterMode,
 ): Promise<void> {
+  const { config, logger } = options
   const { hardState } = log
   const voted = votedEntries(log)
   // Append to the WAL first, because startup rejects a state that is ahead of it.
@@ -99,7 +105,12 @@ async function forceNewCluster(
     entries.map((entry) => (entry.index > commit && isRemovalOf(memberId, entry) ? toEmptyEntry(entry) : entry)),
   )
   const confState = { ...emptyConfState, voters: [memberId] }
-  machine.membership.setOrigin(deriveForcedOrigin(machine, mode, config.compactToFit))
+  const { membership, store } = machine
+  const { revision } = store
+  const skipped = mode === 'byController' || mayHaveLostRevisions(membership, memberId) ? defaultRevisionBump : 0
+  const historyPath = mode === 'byOperator' && skipped > 0 ? await keepHistory(options, machine) : undefined
+  membership.setOrigin(deriveForcedOrigin(machine, { mode, skipped, compactToFit: config.compactToFit }))
+  if (skipped > 0) store.applySkip(skipped)
   const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
   await machine.drain()
   await machine.sync()
@@ -117,24 +128,34 @@ async function forceNewCluster(
     'commit-index': index,
     'entries-not-known-committed': index - commit,
   })
+  if (historyPath === undefined) return
+  logger.warn('skipped revisions, so that watchers list their keys again: the earlier history is now only in a file', {
+    'old-revision': revision,
+    revision: store.revision,
+    path: historyPath,
+    advice: `delete the file once you no longer need: keelsonctl revert PREFIX --from-snapshot ${quoteShellWord(historyPath)} --to-revision REVISION --other-cluster`,
+  })
+}
+
+/** No write commits without the only voter. A standby's revisions are those of its source, from which it copies them again. */
+function mayHaveLostRevisions(membership: Membership, memberId: bigint): boolean {
+  return (
+    !hasSource(membership.replica) && membership.members().some(({ id, isLearner }) => id !== memberId && !isLearner)
+  )
 }
 
 /** Only the controller's recovery is known to replace the old cluster. The flag can also start a copy of a data directory. */
 function deriveForcedOrigin(
   { membership, store: { revision } }: StateMachine,
-  mode: ForceNewClusterMode,
-  compactToFit: string,
+  { mode, skipped, compactToFit }: { mode: ForceNewClusterMode; skipped: number; compactToFit: string },
 ): Origin {
   const { origin } = membership
+  // An interrupted attempt has derived this record. Another one would claim the skipped revisions for the old cluster.
+  if (isKind(origin, 'forced') && origin.id === '' && skipped === 0) return origin
   const id = origin.id || hexId(membership.clusterId)
-  const stopped = { id, revision: revision + defaultRevisionBump - 1, timeMs: unbounded }
-  return deriveOrigin('forced', {
-    origin,
-    fallbackId: id,
-    compactToFit,
-    revision,
-    predecessors: mode === 'skipRevisions' ? [stopped] : [],
-  })
+  const stopped = { id, revision: revision + skipped - 1, timeMs: unbounded }
+  const predecessors = mode === 'byController' ? [stopped] : []
+  return deriveOrigin('forced', { origin, fallbackId: id, compactToFit, revision, predecessors }, skipped)
 }
 
 /** Returns the fast path slots that continue the log. This member's fast votes may have committed them. */

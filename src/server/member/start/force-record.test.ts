@@ -31,7 +31,7 @@ test('a forgotten --force-new-cluster removes no member, until its file is delet
   assert.deepEqual([await restart(a, false), await restart(a, true)], [2, 1])
   for (const name of ['d', 'e']) {
     await add(name)
-    assert.equal(await restart(a, 'skipRevisions'), 1)
+    assert.equal(await restart(a, 'byController'), 1)
   }
 })
 

@@ -33,7 +33,7 @@ const quorumWait = { minMs: 20_000, electionTimeouts: 10 }
 const advice =
   'remove the flag. To force a new cluster again, stop all members, delete this file, and start with the flag'
 
-/** Returns the setting that this start acts on. The controller's `skipRevisions` is a new request each time. */
+/** Returns the setting that this start acts on. The controller's recovery is a new request each time. */
 export async function resolveForceFlag(options: RecordOptions): Promise<StartConfig['forceNewCluster']> {
   const { files, directory, logger, config } = options
   const path = join(directory.member, memberNames.forceRecord)

@@ -9,10 +9,15 @@
 import { defined } from '../../../base/assert.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
-import { appliedKey, encodeApplied, RowCounter, readApplied } from '../../../storage/engine/applied.ts'
+import type { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../../storage/engine/engine.ts'
 import { scheduledCompactionKey, spaceOf } from '../../../storage/engine/keyspace.ts'
 import { SnapshotDamaged } from '../../../storage/etcd-files/snapshot-file.ts'
+
+/** Returns the number of revisions that a restore skips by default. It depends only on the backup, so that all members agree. */
+export async function chooseSkip(state: BackupState): Promise<number> {
+  return Math.max(defaultRevisionBump, (state.minRevision ?? 0) - (await state.revision()))
+}
 
 /**
  * Fills an empty engine. `counts` receives the row counts for the first applied record.
@@ -57,19 +62,6 @@ export async function copyState(state: Pick<Engine, 'scan'>, engine: Engine, cou
     copied += chunk.length
   }
   return copied
-}
-
-/**
- * Bumps the revision of an existing store, for `--force-new-cluster`. `revision` is the current revision. Takes effect
- * at the next start.
- */
-export async function skipRevisions(engine: Engine, revision: number): Promise<void> {
-  const applied = defined(await readApplied(engine), 'the engine has an applied record')
-  const counts = new RowCounter(applied.rows)
-  const marker = await compactionMarkerRow(engine, counts, revision + defaultRevisionBump)
-  const record = encodeApplied({ ...applied, rows: counts.toRowCounts() })
-  await engine.write([marker, { key: appliedKey, value: record }], { sync: true })
-  await engine.memtables?.flush()
 }
 
 /** Returns a marker that makes the next start compact up to `revision`, which becomes the latest revision. */

@@ -10,7 +10,6 @@ import type { Files } from '../../../platform/io/files.ts'
 import { Membership } from '../../../state/cluster/membership.ts'
 import { deriveOrigin, emptyOrigin } from '../../../state/cluster/origin.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
-import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
@@ -25,7 +24,7 @@ import { changeEngine } from './change-engine.ts'
 import type { DataDirectory } from './data-directory.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
 import { deleteKeptLogIfDiskIsFull } from './full-disk.ts'
-import { importBackup } from './import-backup.ts'
+import { chooseSkip, importBackup } from './import-backup.ts'
 import { type EtcdData, findEtcdData, importEtcdData, inspectEtcdData } from './import-etcd-data.ts'
 import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
 import { type InitialLog, initializeMember } from './initialize-member.ts'
@@ -47,11 +46,8 @@ export interface StartConfig {
   readonly initialCluster: readonly InitialMember[]
   readonly initialClusterToken: string
   readonly initialClusterState: 'new' | 'existing'
-  /**
-   * Continue alone, without the lost members. `skipRevisions` also bumps the revision, so that clients cannot mistake
-   * new revisions for lost ones.
-   */
-  readonly forceNewCluster: boolean | 'skipRevisions'
+  /** Continue alone, without the lost members. True for the flag, and `byController` for the controller's recovery. */
+  readonly forceNewCluster: boolean | 'byController'
   /** Peer URLs of a cluster to join as a learner. If empty, `initialCluster` is used. */
   readonly join: readonly string[]
   readonly advertisePeerUrls: readonly string[]
@@ -117,7 +113,7 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
   const forceMode =
     (await findInterruptedForceNewCluster(files, directory.member)) ??
     requestedForceMode(options.config) ??
-    (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'keepRevisions' : undefined)
+    (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'byOperator' : undefined)
   if (forceMode !== undefined) await runForceNewCluster(options, forceMode)
   return { bootstrapped: false }
 }
@@ -142,7 +138,7 @@ async function warnOfStaleDatabase({ files, logger }: PrepareOptions, { database
 
 function requestedForceMode({ forceNewCluster }: StartConfig): ForceNewClusterMode | undefined {
   if (forceNewCluster === false) return undefined
-  return forceNewCluster === true ? 'keepRevisions' : forceNewCluster
+  return forceNewCluster === true ? 'byOperator' : forceNewCluster
 }
 
 /** True if there is a Keelson WAL, ignoring any WAL files left by etcd. */
@@ -216,8 +212,8 @@ async function fillFromBackup(
   const counts = new RowCounter()
   await using state = await backup?.()
   if (state === undefined) return { counts, origin: emptyOrigin }
-  const { replica, minRevision = 0 } = state
-  const bumpRevision = replica === undefined ? Math.max(defaultRevisionBump, minRevision - (await state.revision())) : 0
+  const { replica } = state
+  const bumpRevision = replica === undefined ? await chooseSkip(state) : 0
   const imported = await importBackup(state, { engine, counts, bumpRevision })
   if (replica !== undefined) {
     const membership = new Membership(counts)
@@ -228,7 +224,8 @@ async function fillFromBackup(
     `bootstrapping a new cluster from ${replica === undefined ? 'a backup' : "its source's snapshot"}`,
     imported,
   )
-  return { counts, origin: deriveOrigin(replica === undefined ? 'restored' : 'replica', await state.provenance()) }
+  const kind = replica === undefined ? 'restored' : 'replica'
+  return { counts, origin: deriveOrigin(kind, await state.provenance(), bumpRevision) }
 }
 
 /**

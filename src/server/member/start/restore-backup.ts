@@ -21,7 +21,7 @@ import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { dataNames, memberDirectory, walDirectory } from '../data-files.ts'
 import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'
-import { importBackup } from './import-backup.ts'
+import { chooseSkip, importBackup } from './import-backup.ts'
 import { initializeMember } from './initialize-member.ts'
 import {
   checkEmptyDataDir,
@@ -43,14 +43,15 @@ export interface RestoreOptions extends RestoreDirectories {
   readonly token: string
   /**
    * The amount added to the backup's revision. Everything up to the new revision counts as compacted, so no revision
-   * that a client has seen since the backup is reused. 0 continues from the backup's revision.
+   * that a client has seen since the backup is reused. 0 continues from the backup's revision. Defaults to `chooseSkip`.
    */
-  readonly bumpRevision: number
+  readonly bumpRevision?: number | undefined
 }
 
 export interface RestoreResult extends MemberIdentity {
   /** The new cluster's revision. */
   readonly revision: number
+  readonly skippedRevisions: number
   readonly rows: number
 }
 
@@ -89,7 +90,8 @@ async function makeAndLock(files: Files, directory: string): Promise<DirectoryLo
 }
 
 async function build(options: RestoreOptions, state: BackupState, stagingPath: string): Promise<RestoreResult> {
-  const { files, clock, walDir, storageEngine, name, initialCluster, token, bumpRevision } = options
+  const { files, clock, walDir, storageEngine, name, initialCluster, token } = options
+  const { bumpRevision = state.isForFeedTarget === true ? 0 : await chooseSkip(state) } = options
   const { memberId, clusterId, revision, rows } = await initializeMember({
     directory: stagingPath,
     wal: { files, clock, directory: walDirectory(stagingPath, walDir) },
@@ -97,9 +99,9 @@ async function build(options: RestoreOptions, state: BackupState, stagingPath: s
     fill: async (engine) => {
       const counts = new RowCounter()
       const imported = await importBackup(state, { engine, counts, bumpRevision })
-      const origin = deriveOrigin('restored', await state.provenance())
+      const origin = deriveOrigin('restored', await state.provenance(), bumpRevision)
       return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts, origin })) }
     },
   })
-  return { memberId, clusterId, revision, rows }
+  return { memberId, clusterId, revision, skippedRevisions: bumpRevision, rows }
 }

@@ -1,6 +1,6 @@
 /**
  * Asks the peers about a starting member, and acts on the verdicts of `verdicts.ts`. Every request is for a member list, which
- * any release serves to any process.
+ * any release serves to any process. A restored member also asks at which revision its peers began.
  *
  *   checkClusterIsDown   before `--force-new-cluster` changes the data
  *   warnOfIgnoredJoin    in the background, once the member is open
@@ -13,7 +13,7 @@
 import { formatHostPort } from '../../../base/address.ts'
 import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { sendCall } from '../../../consensus/peer/calls.ts'
+import { type PeerCaller, sendCall } from '../../../consensus/peer/calls.ts'
 import { PeerClient } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { parsePeerUrl } from '../../../consensus/peer/peer-url.ts'
@@ -24,8 +24,10 @@ import { lookupAll } from '../../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
+import { readCondition } from '../peers/queries.ts'
 import type { MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
+import { hasOtherSkip, type RestoredStart } from './restored-start.ts'
 import { StartupError } from './startup-error.ts'
 import { judgeStart, type StartFacts, type StartVerdict, unsetUrl } from './verdicts.ts'
 
@@ -127,15 +129,17 @@ export interface NewMemberOptions extends SurveyOptions, MemberIdentity {
   /** The voters, including this member. */
   readonly voters: readonly MemberInfo[]
   readonly stopping: () => boolean
+  /** Set if this member was restored from a backup. */
+  readonly restored?: { readonly own: RestoredStart; readonly peers: PeerCaller } | undefined
 }
 
 /**
  * Resolves once enough peers have confirmed that this member is new, or when it stops. The members of a cluster that is being
  * bootstrapped respond to each other.
- * @throws StartupError as soon as one peer shows that it has lost its data
+ * @throws StartupError as soon as one peer shows that it has lost its data, or a majority was restored with another skip
  */
 export async function verifyMemberIsNew(options: NewMemberOptions): Promise<void> {
-  const { memberId, clusterId, clock, tls, logger, voters, stopping } = options
+  const { memberId, clusterId, clock, tls, logger, voters, stopping, restored } = options
   const pending = new Set(voters.filter(({ id }) => id !== memberId))
   /** The peers that have responded and know that the cluster has served clients. Only they may have a quorum. */
   const established: MemberInfo[] = []
@@ -147,9 +151,25 @@ export async function verifyMemberIsNew(options: NewMemberOptions): Promise<void
     rejectIfDataLost(list?.members.find(({ id }) => id === memberId))
     return list
   }
+  const differing = new Set<bigint>()
+  const hasSameSkip = async ({ id, peerUrls: [url = ''] }: MemberInfo): Promise<boolean> => {
+    if (restored === undefined) return true
+    const { own, peers } = restored
+    const report = await readCondition(peers, id).catch(logFailure(logger, 'failed to ask a peer for its skip', url))
+    if (report === undefined) return false
+    if (!hasOtherSkip(own, report)) {
+      differing.delete(id)
+      return true
+    }
+    if (differing.has(id)) return false
+    differing.add(id)
+    const { message } = decide('hasSameSkip', { ...own, voterCount: voters.length, differing: [...differing] })
+    if (message !== undefined) logger.error(message)
+    return false
+  }
   const askPending = async (peer: MemberInfo): Promise<void> => {
     const list = await ask(peer, false)
-    if (list === undefined) return
+    if (list === undefined || !(await hasSameSkip(peer))) return
     pending.delete(peer)
     if (list.members.some(({ clientUrls }) => clientUrls.length > 0)) established.push(peer)
   }

@@ -61,6 +61,12 @@ export interface StartFacts {
     /** This member, which has an empty log, in a peer's list. */
     readonly listed: Pick<MemberInfo, 'id' | 'clientUrls'> | undefined
   }
+  readonly hasSameSkip: {
+    readonly voterCount: number
+    /** The voters that were restored with another skip of revisions than this member. */
+    readonly differing: readonly bigint[]
+    readonly skippedRevisions: number
+  }
   readonly isNew: {
     readonly voterCount: number
     /** The number of other voters that have responded so far. */
@@ -130,6 +136,13 @@ const table: { readonly [Question in keyof StartFacts]: readonly Row<StartFacts[
   hasLostData: [
     [(f) => f.listed !== undefined && f.listed.clientUrls.length > 0, { exit: 'dataLost' }, describeLostData],
     [otherwise,                                                       'proceed'],
+  ],
+
+  // A peer with another skip never confirms that this member is new, so only a majority with one skip starts Raft.
+  hasSameSkip: [
+    [(f) => f.differing.length >= majoritySize(f.voterCount), { exit: 'wrongCluster' }, describeOtherSkip],
+    [(f) => f.differing.length > 0,                           'wait',                   describeOtherSkip],
+    [otherwise,                                               'proceed'],
   ],
 
   // Have enough peers passed `hasLostData`? The check misses lost data if no responding peer has applied the published URLs, but
@@ -210,6 +223,14 @@ function describeLostData({ listed }: StartFacts['hasLostData']): string {
     'check --data-dir, and mount its volume. If the data is lost, replace the member: remove it from the cluster, add it again, ' +
     'then start it with --initial-cluster-state=existing'
   return `member ${hexId(id)} has already been bootstrapped, and its data is not here: ${advice}`
+}
+
+function describeOtherSkip({ differing, skippedRevisions }: StartFacts['hasSameSkip']): string {
+  const peers = differing.map((id) => `member ${hexId(id)}`).join(' and ')
+  const advice =
+    'restore every member from the same file, with the same --bump-revision. Without that flag, keelsonctl skips ' +
+    'revisions, but etcdutl and release 0.8 do not. Keep the directories of members that have served clients'
+  return `this member's restore skipped ${skippedRevisions} revisions, and that of ${peers} skipped another number: ${advice}`
 }
 
 function describeOtherCluster({ clusterId, responses, bootstrapping }: StartFacts['isSameCluster']): string {

@@ -95,13 +95,13 @@ export async function openState(
   session: Session,
   point: RestorePoint,
   options: SelectOptions = {},
-): Promise<SelectedState> {
+): Promise<SelectedState & { readonly root: Archive }> {
   const cluster = flags.cluster === '' ? '' : parseFlag('cluster', flags.cluster, parseClusterId)
   const root = await openArchive(location, flags, session)
   const { selectState } = await import('../../../operations/archive/select-state.ts')
   const state = await selectState(root, point, { ...options, cluster })
   if (state.archive !== root) session.printStderr(`Using the branch ${state.archive.location}`)
-  return state
+  return { ...state, root }
 }
 
 /** Like `openState`, for a command that works on all generations of a branch. */

@@ -44,7 +44,11 @@ ${archiveHelp}`,
     if (keysOnly && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const flagsFor = (name: string, other: string): typeof defaultStoreFlags =>
       isS3(name) || !isS3(other) ? flags : defaultStoreFlags
-    const { archive, point: end } = await openState(
+    const {
+      root,
+      archive,
+      point: end,
+    } = await openState(
       location,
       { ...flagsFor(location, file), identity: flags.identity, cluster: flags.cluster },
       session,
@@ -53,11 +57,13 @@ ${archiveHelp}`,
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
     if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
+    const { readHighestRevision } = await import('../../../operations/archive/branches.ts')
+    const highestRevision = await readHighestRevision(root)
     const reached = await withReplay(archive, { ...end, keysOnly }, async (replay) => {
       let readError: unknown
       async function* chunks(): AsyncGenerator<Buffer> {
         try {
-          yield* buildSnapshot(replay)
+          yield* buildSnapshot(replay, highestRevision)
         } catch (error) {
           readError = error
           throw error

@@ -75,6 +75,8 @@ const origin = object({
   // Releases up to 0.7 leave them out.
   inheritsIfNew: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
   memberSettings: (value: unknown, path: string) => optional(list(memberSettings))(value, path) ?? [],
+  // Releases up to 0.8 leave it out.
+  startRevision: (value: unknown, path: string): number => optional(count)(value, path) ?? 0,
 })
 
 /** The origin of the running cluster, and the readable backups in one target. */
