@@ -80,7 +80,7 @@ export class ClientRead implements ReadControl {
     const { memory } = this.#resources
     if (bytes > memory.readBytesMax) {
       if (this.#followsWrite) throw new RequestError('ResponseTooLargeForMemory')
-      throw rangeTooLargeError(bytes - memory.readBytesMax, memory.historyBytes)
+      throw rangeTooLargeError(bytes - memory.readBytesMax, memory.historyBytes, bytes)
     }
     await this.acquire(bytes, useFor(bytes))
     // Reading and encoding up to one chunk follows without another pause.

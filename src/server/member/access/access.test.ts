@@ -226,7 +226,7 @@ test('a large range or transaction that fails because permissions changed releas
   const memory = { check: () => undefined } as unknown as MemoryGuard
   const reads = new KeyReads(parts, at.access, new RequestSpans('off'), {
     memory,
-    fit: { waitForMemory: () => undefined },
+    fit: { memoryWaits: { retry: (rejection) => Promise.reject(rejection) } },
   })
 
   const done = async () => undefined

@@ -1,17 +1,19 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts'
+import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type {
   RangeRequest,
   RangeResult,
   ReadControl,
+  RequestOp,
   TxnRequest,
   TxnResult,
 } from '../../../state/mvcc/types/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
-import type { FitCompactor } from '../background/fit-compactor.ts'
 import type { MemoryGuard } from '../background/memory-guard.ts'
+import type { MemoryWaits } from '../background/memory-waits.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
 import type { RequestSpans } from '../state/request-spans.ts'
@@ -23,7 +25,7 @@ export class KeyReads implements KeysPort {
   readonly #auth: Access
   readonly #requestSpans: RequestSpans
   readonly #memory: MemoryGuard
-  readonly #fit: Pick<FitCompactor, 'waitForMemory'>
+  readonly #memoryWaits: Pick<MemoryWaits, 'retry'>
   readonly #chunkBytes: number
   readonly #resources: Resources
 
@@ -31,9 +33,12 @@ export class KeyReads implements KeysPort {
     { machine, config, resources }: Pick<MemberParts, 'machine' | 'config' | 'resources'>,
     auth: Access,
     requestSpans: RequestSpans,
-    { memory, fit }: { readonly memory: MemoryGuard; readonly fit: Pick<FitCompactor, 'waitForMemory'> },
+    {
+      memory,
+      fit,
+    }: { readonly memory: MemoryGuard; readonly fit: { readonly memoryWaits: Pick<MemoryWaits, 'retry'> } },
   ) {
-    this.#fit = fit
+    this.#memoryWaits = fit.memoryWaits
     this.#memory = memory
     this.#machine = machine
     this.#auth = auth
@@ -44,7 +49,10 @@ export class KeyReads implements KeysPort {
 
   range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult> {
     if (call?.span === undefined && request.rangeEnd === '') return this.#range(request, call, control)
-    const read = () => this.#withMemoryWait(call, () => this.#range(request, call, control))
+    const read = () =>
+      this.#withMemoryWait({ case: 'requestRange', value: request }, call, control, () =>
+        this.#range(request, call, control),
+      )
     return call?.span === undefined ? read() : this.#requestSpans.range(call.span, request, read)
   }
 
@@ -60,7 +68,10 @@ export class KeyReads implements KeysPort {
   }
 
   readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult> {
-    const read = () => this.#withMemoryWait(call, () => this.#readTxn(request, call, control))
+    const read = () =>
+      this.#withMemoryWait({ case: 'requestTxn', value: request }, call, control, () =>
+        this.#readTxn(request, call, control),
+      )
     return call.span === undefined ? read() : this.#requestSpans.txn(call.span, request, read)
   }
 
@@ -71,12 +82,16 @@ export class KeyReads implements KeysPort {
     return this.#auth.readTxn<TxnResult>(call, request, read, ({ deferred }) => deferred?.close())
   }
 
-  /** Repeats a read that lacked memory once, if a compaction is about to free that memory. */
-  #withMemoryWait<Result>(call: Call | undefined, read: () => Result | Promise<Result>): Result | Promise<Result> {
+  /** Repeats a read that lacked memory, if a compaction frees that memory. `read` checks the permission first. */
+  #withMemoryWait<Result>(
+    request: RequestOp['request'],
+    call: Call | undefined,
+    control: ReadControl | undefined,
+    read: () => Result | Promise<Result>,
+  ): Result | Promise<Result> {
     const repeat = (error: unknown): Promise<Result> => {
-      const waiting = this.#fit.waitForMemory(error, call)
-      if (waiting === undefined) throw error
-      return waiting.then(read)
+      if (!(error instanceof HistoryHoldsMemory) || call === undefined) throw error
+      return this.#memoryWaits.retry(error, { op: { request }, call, isSentWhole: control?.mayDefer !== true }, read)
     }
     try {
       const result = read()

@@ -9,27 +9,22 @@
  * - A follower that is nearly full surveys too, and sends its plan to the leader. It may have lower limits than the leader, or
  *   a large write waiting.
  *
- * A burst can also fill the memory that is reserved for requests. A large request then waits for the compaction too.
+ * Recent history may fill the memory that is reserved for requests. A large request then waits for a compaction too
+ * (`memory-waits.ts`), which a follower requests in the same way.
  *
  * A new leader needs nothing from its predecessor, because each plan is made from the store alone.
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import {
-  type Call,
-  type CommandRequest,
-  type RevertForecast,
-  toPromise,
-} from '../../../protocols/api/calls/member-port.ts'
-import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
+import { type CommandRequest, type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { countsAsNew } from '../../../state/cluster/origin.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
-import { type FitSettings, requestCompaction } from './fit-calls.ts'
+import { type FitSettings, type RequestedCompaction, readFitSettings, requestCompaction } from './fit-calls.ts'
 import { findRevertHazard } from './fit-hazard.ts'
 import {
   assertMayCompact,
@@ -43,6 +38,8 @@ import {
   urgentUsageMin,
 } from './fit-plan.ts'
 import { quotaShare, readPressure, readUsage, type Survey, type SurveyParts, surveyStore } from './fit-survey.ts'
+import { MemoryBudget } from './memory-budget.ts'
+import { type MemoryWaitParts, MemoryWaits } from './memory-waits.ts'
 import { disarmFraction, type SpaceQuota } from './space-quota.ts'
 import { WatchedRevisions } from './watched-revisions.ts'
 
@@ -55,6 +52,7 @@ export function compactsToFit(
 }
 
 type FitParts = SurveyParts &
+  MemoryWaitParts &
   Pick<MemberParts, 'memberId' | 'clock' | 'logger' | 'consensus' | 'peers' | 'condition' | 'onFatal'>
 
 /** kube-apiserver compacts every five minutes, to the revision of its previous turn. */
@@ -76,13 +74,12 @@ const retryMs = 1_000
 const creditShare = 0.03
 /** A waiting write asks again on each tick, so an older demand belongs to a write that has gone. */
 const demandMs = 1_000
-/** A request stops waiting for memory this long before its deadline, so that its client learns the cause. */
-const responseMarginMs = 500
 
 export class FitCompactor {
   /** Metrics. The compactions that this member has proposed as leader. */
   readonly totals = { compactions: { quota: 0, memory: 0 } satisfies Record<FitLimit, number>, revisions: 0 }
   readonly watched: WatchedRevisions
+  readonly memoryWaits: MemoryWaits
   readonly #parts: FitParts
   readonly #space: SpaceQuota
   readonly #stop = new AbortController()
@@ -92,14 +89,8 @@ export class FitCompactor {
   /** The write at the head of the admission queue, if it does not fit. */
   #demand: { readonly costBytes: number; readonly compactRevision: number; readonly atMs: number } | undefined
   #creditBytes = 0
-  readonly #memoryWaits = new Set<{
-    readonly call: Call
-    readonly untilMs: number
-    resume(): void
-    fail(error: Error): void
-  }>()
-  #followerRequest: { readonly from: bigint; readonly compaction: FitCompaction } | undefined
-  #last: { readonly survey: Survey; readonly pressure: Usage; readonly atMs: number } | undefined
+  #followerRequest: { readonly from: bigint; readonly compaction: RequestedCompaction } | undefined
+  #last: { readonly survey: Survey; readonly usage: Usage; readonly atMs: number } | undefined
   /** When a compaction was first and last found urgent, by any member, since this leader's previous one. */
   #urgent: { readonly sinceMs: number; readonly lastMs: number } | undefined
   /** Oldest first. Only the first can be older than `recentMs`. */
@@ -111,6 +102,7 @@ export class FitCompactor {
     this.#parts = parts
     this.#space = space
     this.watched = new WatchedRevisions(parts)
+    this.memoryWaits = new MemoryWaits(parts, () => this.#mayCompactForMemory)
   }
 
   get isEnabled(): boolean {
@@ -171,34 +163,9 @@ export class FitCompactor {
     return true
   }
 
-  /**
-   * Returns undefined unless a request was rejected for memory that a compaction is about to free. Otherwise resolves once the
-   * request should be checked again, for the last time.
-   */
-  waitForMemory(rejection: unknown, call: Call | undefined): Promise<void> | undefined {
-    if (!(rejection instanceof HistoryHoldsMemory) || call === undefined || !this.#isInReserve) return undefined
-    const { config, clock } = this.#parts
-    const untilMs = Math.min(
-      clock.monotonicMs() + requestTimeoutMs(config.electionTimeoutMs),
-      (call.deadlineMs ?? Number.POSITIVE_INFINITY) - responseMarginMs,
-    )
-    return new Promise((resume, fail) => this.#memoryWaits.add({ call, untilMs, resume, fail }))
-  }
-
-  /** True while history takes memory that is reserved for requests, and that a compaction can free. */
-  get #isInReserve(): boolean {
-    return this.isEnabled && !this.#stop.signal.aborted && readPressure(this.#parts).memory > 1
-  }
-
-  #resumeMemoryWaits(): void {
-    if (this.#memoryWaits.size === 0) return
-    const [isInReserve, nowMs] = [this.#isInReserve, this.#parts.clock.monotonicMs()]
-    for (const wait of this.#memoryWaits) {
-      if (wait.call.canceled) wait.fail(new RequestError('Canceled'))
-      else if (!isInReserve || nowMs >= wait.untilMs) wait.resume()
-      else continue
-      this.#memoryWaits.delete(wait)
-    }
+  get #mayCompactForMemory(): boolean {
+    if (!this.isEnabled || this.#parts.machine.alarms.has(AlarmType.CORRUPT)) return false
+    return readPressure(this.#parts).memory >= dueUsageMin
   }
 
   onLeader(mayDelete: boolean): void {
@@ -212,7 +179,7 @@ export class FitCompactor {
     const { config, machine, clock, onFatal } = this.#parts
     if (config.compactToFit === 'never' || this.#stop.signal.aborted) return
     this.#sampleRevision()
-    this.#resumeMemoryWaits()
+    this.memoryWaits.tick()
     this.watched.tick()
     machine.store.state.pins.isSpaceShort = this.isEnabled && this.#isSpaceShort
     if (!this.isEnabled) {
@@ -226,7 +193,7 @@ export class FitCompactor {
     const request = this.#followerRequest
     this.#followerRequest = undefined
     if (request === undefined && !this.#needsSurvey()) return
-    this.#running = (request === undefined ? this.#surveyAndAct() : this.#compact(request.compaction, request.from))
+    this.#running = (request === undefined ? this.#surveyAndAct() : this.#compactFor(request.from, request.compaction))
       .catch(onFatal)
       .finally(() => {
         this.#running = undefined
@@ -235,12 +202,11 @@ export class FitCompactor {
 
   stop(): void {
     this.#stop.abort()
-    for (const { fail } of this.#memoryWaits) fail(new RequestError('Stopped'))
-    this.#memoryWaits.clear()
+    this.memoryWaits.stop()
   }
 
-  /** Serves the peer call `compactToFit`. The follower repeats its request for as long as it is nearly full. */
-  serveRequest(from: bigint, compaction: FitCompaction): { readonly isRefused: boolean } {
+  /** Serves the peer call `compactToFit`. The follower repeats its request for as long as its plan is urgent. */
+  serveRequest(from: bigint, compaction: RequestedCompaction): { readonly isRefused: boolean } {
     if (this.#leading && this.isEnabled) this.#followerRequest = { from, compaction }
     this.tick()
     // A new leader may not have applied the origin's record yet, but the follower has.
@@ -262,18 +228,20 @@ export class FitCompactor {
 
   #needsSurvey(): boolean {
     const { machine, clock } = this.#parts
-    if (this.#waitingBytes !== undefined) return true
+    if (this.#waitingBytes !== undefined || this.memoryWaits.needsSurvey) return true
     const usage = readUsage(this.#parts)
     const pressure = readPressure(this.#parts)
-    const highest = Math.max(pressure.quota, pressure.memory)
-    const keepsAlarm = machine.alarms.has(AlarmType.NOSPACE) && Math.max(usage.quota, usage.memory) > disarmFraction
-    if (highest < (this.#leading ? dueUsageMin : followerUsageMin) && !keepsAlarm) {
+    const highest = Math.max(usage.quota, usage.memory)
+    const isNear = this.#leading
+      ? Math.max(pressure.quota, pressure.memory) >= dueUsageMin
+      : highest >= followerUsageMin
+    if (!isNear && !(machine.alarms.has(AlarmType.NOSPACE) && highest > disarmFraction)) {
       this.#last = undefined
       return false
     }
     if (this.#last === undefined || this.#last.survey.compaction?.isFull === true) return true
-    const { pressure: before, atMs } = this.#last
-    const change = Math.max(Math.abs(pressure.quota - before.quota), Math.abs(pressure.memory - before.memory))
+    const { usage: before, atMs } = this.#last
+    const change = Math.max(Math.abs(usage.quota - before.quota), Math.abs(usage.memory - before.memory))
     // Below the urgent level, there is time to spare the passes over the index.
     const step = highest < urgentUsageMin ? 4 * resurveyUsage : resurveyUsage
     return change >= step || clock.monotonicMs() - atMs >= resurveyMs
@@ -285,12 +253,14 @@ export class FitCompactor {
     const demand = {
       waitingShare: quotaShare(config, waitingBytes ?? 0),
       hasNoSpaceAlarm: machine.alarms.has(AlarmType.NOSPACE),
+      requests: this.memoryWaits.beginSurvey(),
     }
     const { compactRevision } = machine.store
-    const pressure = readPressure(this.#parts)
+    const usage = readUsage(this.#parts)
     const survey = await surveyStore(this.#parts, demand, this.#stop.signal)
     if (survey === undefined || machine.store.compactRevision !== compactRevision) return
-    this.#last = { survey, pressure, atMs: clock.monotonicMs() }
+    this.#last = { survey, usage, atMs: clock.monotonicMs() }
+    this.memoryWaits.reject(survey.unserved)
     const { compaction, exhausted, current } = survey
     if (compaction !== undefined && this.#leading) return this.#compact(compaction, memberId)
     if (compaction !== undefined && (await this.#askLeader(compaction))) return
@@ -317,6 +287,20 @@ export class FitCompactor {
       logger.debug('cannot ask the leader for a compaction', { error })
       return true
     }
+  }
+
+  async #compactFor(from: bigint, requested: RequestedCompaction): Promise<void> {
+    if (requested.limit === 'quota' || requested.sparesRecent === true) return this.#compact(requested, from)
+    // Release 0.8 asks for recent revisions although nothing may wait for them. It gets them only once its budget is full, and
+    // only as many as a plan of this release would remove for that budget.
+    if (!requested.isFull) return this.#compact({ ...requested, urgentRevision: undefined }, from)
+    const settings = await readFitSettings(this.#parts.peers, from)
+    if (typeof settings !== 'object') return
+    const budget = new MemoryBudget(settings, settings.valueCacheBytes)
+    const hasNoSpaceAlarm = this.#parts.machine.alarms.has(AlarmType.NOSPACE)
+    const options = { budget, hasNoSpaceAlarm, waitingShare: 0, requests: [] }
+    const compaction = (await surveyStore(this.#parts, options, this.#stop.signal))?.compaction
+    if (compaction !== undefined) await this.#compact(compaction, from)
   }
 
   /** @param from the member whose limit is near */

@@ -26,11 +26,23 @@ function store(
     ...usageAt(usedPercent - i - 1.001),
     revision: i + 1,
   }))
-  return { usage: usageAt(usedPercent), forecasts, waitingShare: 0, memoryCapacity: 1, hasNoSpaceAlarm: false, ...more }
+  return {
+    usage: usageAt(usedPercent),
+    forecasts,
+    waitingShare: 0,
+    memoryCapacity: 1,
+    hasNoSpaceAlarm: false,
+    demands: [],
+    ...more,
+  }
 }
 
 const alarm = { hasNoSpaceAlarm: true }
 const reserve = { memoryCapacity: 0.5 }
+const waitingFor = (neededRevision: number, wantedRevision = neededRevision) => ({
+  ...reserve,
+  demands: [{ neededRevision, wantedRevision }],
+})
 const plans: readonly [name: string, facts: FitFacts, expected: object | FitLimit | undefined][] = [
   ['below 80 % nothing is removed', store(79, 10), undefined],
   ['above 80 % the history is cut to 70 %', store(81, 10), { revision: 11, urgentRevision: undefined }],
@@ -38,7 +50,15 @@ const plans: readonly [name: string, facts: FitFacts, expected: object | FitLimi
   ['the memory budget is judged like the quota', store(96, 50, {}, 'memory'), { revision: 26, urgentRevision: 11 }],
   ['history below the reserve for requests stays', store(33, 10, reserve, 'memory'), undefined],
   ['history makes way for requests', store(35, 10, reserve, 'memory'), { revision: 9, urgentRevision: undefined }],
-  ['history in the reserve makes it urgent', store(60, 10, reserve, 'memory'), { revision: 34, urgentRevision: 22 }],
+  ['the reserve makes nothing urgent', store(94, 10, reserve, 'memory'), { revision: 68, urgentRevision: undefined }],
+  ['urgency refers to the whole budget', store(96, 10, reserve, 'memory'), { revision: 70, urgentRevision: 11 }],
+  ['a waiting request gets what it lacks', store(60, 10, waitingFor(3), 'memory'), { revision: 34, urgentRevision: 3 }],
+  ['a margin ends at the reserve', store(60, 10, waitingFor(3, 40), 'memory'), { revision: 34, urgentRevision: 34 }],
+  [
+    'a request that is larger than the reserve gets nothing',
+    store(60, 10, waitingFor(35), 'memory'),
+    { revision: 34, urgentRevision: undefined },
+  ],
   ['the reserve does not concern the quota', store(60, 10, reserve), undefined],
   ['large current values keep their little history', store(91, 80), undefined],
   ['large current values get less headroom', store(93, 80), { revision: 5, urgentRevision: undefined }],
@@ -105,7 +125,13 @@ test('a slow watcher keeps its revisions for as long as writes can go on', () =>
   assert.equal(choose(store(98, 50, { waitingShare: 0.02 })), 15)
   assert.equal(choose(store(98, 50, alarm)), 13)
   assert.equal(choose(store(98, 10, reserve, 'memory')), undefined)
-  assert.equal(choose(store(100, 10, reserve, 'memory')), 62)
+  assert.equal(choose(store(100, 10, reserve, 'memory')), 15)
+})
+
+test('recent revisions are removed for a request only if the watchers allow all that it needs', () => {
+  const compaction = planFit(store(60, 10, waitingFor(20), 'memory')).compaction ?? assert.fail()
+  const choose = (watched: number) => chooseRevision(compaction, { recent: 0, watched, isGraceOver: true })
+  assert.deepEqual([choose(19), choose(20), choose(99)], [undefined, 20, 20])
 })
 
 test('the pressure on the memory reveals every compaction that is due', () => {

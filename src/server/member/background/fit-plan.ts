@@ -10,8 +10,9 @@
  *   80 %               92 %        88 %            98 %            94 %                99.6 %
  *   90 % or more      never
  *
- * For the memory budget, the limit of these thresholds is the capacity that leaves requests their memory (`request-reserve.ts`).
- * Only *full* refers to the whole budget, because writes go on until that is used up.
+ * For the memory budget, *due* and its target refer to the capacity that leaves requests their memory (`request-reserve.ts`).
+ * *Urgent* and *full* refer to the whole budget, because a request that may never come is no reason to lose the undo of a mistake.
+ * A request that does wait for memory makes a due compaction urgent, up to the revision that frees what it lacks.
  *
  * Rules:
  *  1. Nothing is removed for a limit that the current values fill: a compaction would not keep writes going for long.
@@ -48,6 +49,15 @@ export interface FitFacts extends Reserves {
   /** In ascending order. The last one is at the store's revision, and so describes the current values. */
   readonly forecasts: readonly Forecast[]
   readonly hasNoSpaceAlarm: boolean
+  /** One for each request that waits for memory, and that some compaction would let through. */
+  readonly demands: readonly MemoryDemand[]
+}
+
+export interface MemoryDemand {
+  /** The oldest revision at which a compaction frees what the request lacks. */
+  readonly neededRevision: number
+  /** Frees a margin for concurrent writes too. */
+  readonly wantedRevision: number
 }
 
 /** A compaction that is due. */
@@ -57,7 +67,7 @@ export interface FitCompaction {
   readonly revision: number
   /** A compaction below this revision frees too little to be worth a pass over the index. */
   readonly usefulRevision: number
-  /** Set if little room is left. Leaves the least headroom with which writes can go on. */
+  /** Set if little room is left, or a request waits. Leaves the least headroom with which writes and that request can go on. */
   readonly urgentRevision?: number | undefined
   /** True if writes have stopped or are about to stop. Such a compaction is also urgent. */
   readonly isFull: boolean
@@ -81,7 +91,7 @@ const usefulFreed = 0.1
 /** A compaction frees at most this much more of a limit than its target needs, unless one revision holds more. */
 export const forecastPrecision = 0.01
 
-/** No compaction is due below this usage or pressure, and none is urgent below the next. */
+/** No compaction is due below this usage or pressure, and only a waiting request makes one urgent below the next usage. */
 export const dueUsageMin = 1 - dueFree * roomMax
 export const urgentUsageMin = 1 - urgentFree * roomMax
 
@@ -112,11 +122,19 @@ function planLimit(facts: FitFacts, limit: FitLimit, waiting: Usage): FitCompact
     return forecast.revision
   }
   const revision = revisionFor(capacity - targetFree * room)
-  const isUrgent = keepsAlarm || capacity - used <= urgentFree * room
-  const urgentRevision = isUrgent ? revisionFor(capacity - urgentTargetFree * room) : undefined
-  const usefulRevision = Math.min(urgentRevision ?? revision, revisionFor(used - usefulFreed * room))
   const end = 1 - waiting[limit]
-  const isFull = keepsAlarm || (isUrgent && end - used <= fullFree * Math.min(roomMax, end - current))
+  const wholeRoom = Math.min(roomMax, end - current)
+  const isShort = keepsAlarm || end - used <= urgentFree * wholeRoom
+  const demands = limit === 'memory' ? facts.demands.filter(({ neededRevision }) => neededRevision <= revision) : []
+  const urgentRevisions = demands.map(({ wantedRevision }) => Math.min(wantedRevision, revision))
+  if (isShort) urgentRevisions.push(revisionFor(end - urgentTargetFree * wholeRoom))
+  const urgentRevision = urgentRevisions.length > 0 ? Math.max(...urgentRevisions) : undefined
+  // Less than a request needs would cost recent revisions for nothing.
+  const usefulRevision =
+    demands.length > 0 && !isShort
+      ? Math.min(...demands.map(({ neededRevision }) => neededRevision))
+      : Math.min(urgentRevision ?? revision, revisionFor(used - usefulFreed * room))
+  const isFull = keepsAlarm || end - used <= fullFree * wholeRoom
   return { limit, revision, usefulRevision, urgentRevision, isFull }
 }
 

@@ -6,11 +6,13 @@ import {
   type FitPlan,
   type Forecast,
   forecastPrecision,
+  type MemoryDemand,
   measureMemoryPressure,
   planFit,
   type Usage,
 } from './fit-plan.ts'
-import type { Footprint } from './memory-budget.ts'
+import type { Footprint, MemoryBudget } from './memory-budget.ts'
+import type { MemoryNeed } from './memory-guard.ts'
 import { findMemoryCapacity } from './request-reserve.ts'
 
 export type SurveyParts = Pick<MemberParts, 'config' | 'machine' | 'memory'>
@@ -18,6 +20,27 @@ export type SurveyParts = Pick<MemberParts, 'config' | 'machine' | 'memory'>
 export interface Survey extends FitPlan {
   /** The usage without any history. */
   readonly current: Usage
+  /** The waiting requests for which no compaction will be made. */
+  readonly unserved: readonly WaitingRequest[]
+}
+
+/** A request that waits for memory. */
+export interface WaitingRequest {
+  readonly need: MemoryNeed
+  /** What a compaction should free beyond the need. */
+  readonly marginBytes: number
+  /** No compaction for this request may pass this revision. */
+  readonly revisionMax: number
+}
+
+export interface SurveyOptions extends Pick<FitFacts, 'waitingShare' | 'hasNoSpaceAlarm'> {
+  readonly requests: readonly WaitingRequest[]
+  /** Defaults to this member's. */
+  readonly budget?: MemoryBudget
+}
+
+interface SizedForecast extends Forecast {
+  readonly footprint: Footprint
 }
 
 export function readUsage({ config, machine, memory }: SurveyParts): Usage {
@@ -43,18 +66,20 @@ export function quotaShare({ quotaBackendBytes }: SurveyParts['config'], bytes: 
  */
 export async function surveyStore(
   parts: SurveyParts,
-  demand: Pick<FitFacts, 'waitingShare' | 'hasNoSpaceAlarm'>,
+  { requests, budget = parts.memory.budget, ...waiting }: SurveyOptions,
   signal: AbortSignal,
 ): Promise<Survey | undefined> {
   const { store } = parts.machine
   const { revision, compactRevision, state } = store
-  const { usageWithout, capacityWithout } = createForecaster(parts)
+  const { usageWithout, capacityWithout } = createForecaster(parts, budget)
   const usage = usageWithout(nothingFreed())
-  const forecasts: Forecast[] = []
+  const forecasts: SizedForecast[] = []
   const after = Math.max(0, compactRevision)
   let span: RevisionSpan | undefined = after < revision ? { after, upTo: revision } : undefined
-  let plan: FitPlan | undefined
   let memoryCapacity = 1
+  const findDemands = (each: WaitingRequest): MemoryDemand[] => findDemand(parts, each, forecasts)
+  const plan = (): FitPlan =>
+    planFit({ ...waiting, usage, forecasts, memoryCapacity, demands: requests.flatMap(findDemands) })
   while (span !== undefined) {
     const steps = surveyHistory(state.index, span)
     let step = steps.next()
@@ -67,20 +92,42 @@ export async function surveyStore(
     const added = forecasts.length === 0 ? step.value : step.value.slice(0, -1)
     forecasts.push(...added.map((point) => ({ ...usageWithout(point), revision: point.revision })))
     forecasts.sort((a, b) => a.revision - b.revision)
-    plan = planFit({ ...demand, usage, forecasts, memoryCapacity })
-    span = findCoarseSpan(plan, [{ ...usage, revision: after }, ...forecasts])
+    span = findCoarseSpan(plan(), [{ ...usage, revision: after }, ...forecasts])
   }
-  return { ...(plan ?? planFit({ ...demand, usage, forecasts, memoryCapacity })), current: forecasts.at(-1) ?? usage }
+  const { compaction, exhausted } = plan()
+  // After an urgent compaction for the quota, the next survey decides.
+  const isServed = ({ neededRevision }: MemoryDemand): boolean =>
+    compaction?.urgentRevision !== undefined && (compaction.limit === 'quota' || neededRevision <= compaction.revision)
+  const unserved = requests.filter((each) => !findDemands(each).some(isServed))
+  return { compaction, exhausted, unserved, current: forecasts.at(-1) ?? usage }
 }
 
-function createForecaster(parts: SurveyParts): {
-  usageWithout(freed: Freed): Usage
+/** Returns an empty list if no compaction that the request allows would let it through. */
+function findDemand(
+  { memory }: SurveyParts,
+  { need, marginBytes, revisionMax }: WaitingRequest,
+  forecasts: readonly SizedForecast[],
+): MemoryDemand[] {
+  const allowed = forecasts.filter(({ revision }) => revision <= revisionMax)
+  const leaving = (bytes: number) => allowed.find(({ footprint }) => memory.measureSpareBytes(need, footprint) >= bytes)
+  const needed = leaving(0)
+  if (needed === undefined) return []
+  return [
+    { neededRevision: needed.revision, wantedRevision: (leaving(marginBytes) ?? allowed.at(-1) ?? needed).revision },
+  ]
+}
+
+function createForecaster(
+  parts: SurveyParts,
+  budget: MemoryBudget,
+): {
+  usageWithout(freed: Freed): Omit<SizedForecast, 'revision'>
   /** @param history all of it */
   capacityWithout(history: Freed): number
 } {
   const { config, machine, memory } = parts
   const { logicalBytes } = machine
-  const { footprint, budget } = memory
+  const { footprint } = memory
   const data = memory.estimateCurrentData()
   const footprintWithout = ({ heapBytes, offHeapBytes, keys }: Freed): Footprint => ({
     heapBytes: footprint.heapBytes - heapBytes,
@@ -92,6 +139,7 @@ function createForecaster(parts: SurveyParts): {
     usageWithout: (freed) => ({
       quota: quotaShare(config, logicalBytes - freed.rowBytes),
       memory: budget.usage(footprintWithout(freed)),
+      footprint: footprintWithout(freed),
     }),
     capacityWithout: (history) =>
       findMemoryCapacity(budget, {

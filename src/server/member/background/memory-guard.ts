@@ -1,7 +1,8 @@
 import { RequestError } from '../../../base/errors.ts'
-import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
+import type { Resources } from '../../../resources/resources.ts'
 import { createKeyCounter } from '../../../state/mvcc/read/range-size.ts'
 import type { RequestOp } from '../../../state/mvcc/types/requests.ts'
 import {
@@ -22,6 +23,13 @@ import type { CurrentData } from './request-reserve.ts'
  * taken from the memory for requests.
  */
 const tombstoneAllowance = 0.15
+
+/** What one request holds at once. */
+export interface MemoryNeed {
+  readonly heapBytes: number
+  /** On and off the heap, for the values that it holds. */
+  readonly totalBytes: number
+}
 
 /** Applies a `MemoryBudget` to the state of one member. */
 export class MemoryGuard {
@@ -145,10 +153,8 @@ export class MemoryGuard {
     isSentWhole: boolean,
     turn: () => Promise<void>,
   ): Promise<RequestError | undefined> | undefined {
-    let op: RequestOp
-    if (request.case === 'txn') op = { request: { case: 'requestTxn', value: request.value } }
-    else if (request.case === 'deleteRange') op = { request: { case: 'requestDeleteRange', value: request.value } }
-    else return undefined
+    const op = toRequestOp(request)
+    if (op === undefined) return undefined
     const { state } = this.#machine.store
     const atMost = writeMemoryBytesMax(state, op, isSentWhole)
     if (atMost === 0) return undefined
@@ -156,6 +162,24 @@ export class MemoryGuard {
     if (atMost <= freeBytes) return undefined
     return measureWriteMemory(state, op, isSentWhole, { turn }).then((bytes) =>
       bytes > freeBytes ? rangeTooLargeError(bytes - freeBytes, this.#historyBytes) : undefined,
+    )
+  }
+
+  /** Measures what `check` and `checkValues` compare with the free memory. */
+  async measureNeed(op: RequestOp, isSentWhole: boolean, turn: () => Promise<void>): Promise<MemoryNeed> {
+    const { state } = this.#machine.store
+    const { index } = state
+    const txn = { compare: [], success: [op], failure: [] }
+    const heapBytes = txnHeapBytes(txn, createKeyCounter(index), index.slots.keys.copyHeapBytes)
+    return { heapBytes, totalBytes: await measureWriteMemory(state, op, isSentWhole, { turn }) }
+  }
+
+  /** The memory that a request leaves free in a store of this size. It is negative if the request does not fit. */
+  measureSpareBytes({ heapBytes, totalBytes }: MemoryNeed, footprint = this.footprint): number {
+    const { budget } = this
+    return Math.min(
+      budget.requestHeapBytes(footprint, this.#machine.hub.watcherBytes) - heapBytes,
+      budget.freeBytes(footprint) - totalBytes,
     )
   }
 
@@ -176,4 +200,16 @@ export class MemoryGuard {
     const isFull = compactRevision < revision && this.budget.isAtHardLimit(this.footprint)
     return isFull ? new RequestError('CompactBeforeDeleting') : undefined
   }
+}
+
+/** Returns undefined for a command that covers no range of keys. */
+export function toRequestOp(request: CommandRequest): RequestOp | undefined {
+  if (request.case === 'txn') return { request: { case: 'requestTxn', value: request.value } }
+  return request.case === 'deleteRange' ? { request: { case: 'requestDeleteRange', value: request.value } } : undefined
+}
+
+/** The pause between the steps of a measurement. Rejects if the caller has gone. */
+export async function takeTurn({ scheduler, clients }: Resources, call: Call): Promise<void> {
+  await scheduler.turn(clients.identify(call))
+  if (call.canceled) throw new RequestError('Canceled')
 }

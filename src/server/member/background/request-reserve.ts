@@ -1,6 +1,6 @@
 /**
- * Decides how much of the memory budget `--compact-to-fit` lets history use. Requests get the memory that the data leaves free,
- * so history that filled the budget would block a large list or delete for good.
+ * Decides how much of the memory budget `--compact-to-fit` lets history use once it is no longer recent.
+ * Requests get the memory that the data leaves free, so history that filled the budget would block a large list or delete for good.
  *
  * The reserve follows the largest requests over the current keys, and so a small store keeps all the history that fits. Of the
  * budget that the current keys leave free, history gives up at most:

@@ -9,12 +9,13 @@ import {
   type Done,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
+import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
 import type { FitCompactor } from '../background/fit-compactor.ts'
-import type { MemoryGuard } from '../background/memory-guard.ts'
+import { type MemoryGuard, takeTurn, toRequestOp } from '../background/memory-guard.ts'
 import type { SpaceQuota } from '../background/space-quota.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'
 import { limits } from '../limits.ts'
@@ -83,52 +84,51 @@ export class ClientWrites {
     else this.admission.submit(request, call, finish, span)
   }
 
-  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined, mayWait = true): void {
-    const { machine, memory, resources, onFatal } = this.#options
-    const tooLarge = memory.checkCommand(request)
-    if (tooLarge !== undefined) {
-      setImmediate(() => this.#rejectOrRetry(tooLarge, mayWait, request, call, finish, span))
+  #proposeAdmitted(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
+    const checking = this.#checkMemory(request, call)
+    if (checking === undefined) {
+      this.#proposeChecked(request, call, finish, span)
       return
     }
-    // A replica receives the response from its source in one message.
-    const isOneMessage = call.replyInChunks === undefined || !acceptsWrites(machine.membership.replica)
-    const checking = memory.checkValues(request, isOneMessage, async () => {
-      await resources.scheduler.turn(resources.clients.identify(call))
-      if (call.canceled) throw new RequestError('Canceled')
-    })
-    if (checking === undefined) this.#proposeChecked(request, call, finish, span)
-    else {
-      checking
-        .catch(toRequestError)
-        .then((error) => {
-          if (error === undefined && !call.canceled) this.#proposeChecked(request, call, finish, span)
-          else this.#rejectOrRetry(error ?? new RequestError('Canceled'), mayWait, request, call, finish, span)
-        })
-        .catch(onFatal)
-    }
+    checking
+      .catch((error: unknown) => this.#waitForMemory(error, request, call))
+      .then(
+        () => this.#proposeChecked(request, call, finish, span),
+        (error: unknown) => setImmediate(finish, toRequestError(error), undefined),
+      )
+      .catch(this.#options.onFatal)
   }
 
-  /** A command that lacks memory is checked once more, if a compaction is about to free that memory. */
-  #rejectOrRetry(
-    error: RequestError,
-    mayWait: boolean,
-    request: CommandRequest,
-    call: Call,
-    finish: Finish,
-    span: Span | undefined,
-  ): void {
-    const { fit, onFatal } = this.#options
-    const waiting = mayWait ? fit.waitForMemory(error, call) : undefined
-    if (waiting === undefined) {
-      finish(error, undefined)
-      return
+  /** Returns undefined if the command certainly fits. The promise rejects if it does not. */
+  #checkMemory(request: CommandRequest, call: Call): Promise<void> | undefined {
+    const { memory, resources } = this.#options
+    const tooLarge = memory.checkCommand(request)
+    if (tooLarge !== undefined) return Promise.reject(tooLarge)
+    return memory
+      .checkValues(request, this.#isSentWhole(call), () => takeTurn(resources, call))
+      ?.then((error) => {
+        if (error !== undefined || call.canceled) throw error ?? new RequestError('Canceled')
+      })
+  }
+
+  /** A replica receives the response from its source in one message. */
+  #isSentWhole(call: Call): boolean {
+    return call.replyInChunks === undefined || !acceptsWrites(this.#options.machine.membership.replica)
+  }
+
+  /** Resolves if a compaction frees the memory that the command lacks. A caller without permission must not cause one. */
+  async #waitForMemory(rejection: unknown, request: CommandRequest, call: Call): Promise<void> {
+    const { auth, consensus, fit } = this.#options
+    const op = toRequestOp(request)
+    if (!(rejection instanceof HistoryHoldsMemory) || op === undefined) throw rejection
+    for (let hasCaughtUp = false; auth.enabled; hasCaughtUp = true) {
+      const verdict = auth.judgeCommand(request, call, hasCaughtUp)
+      if (typeof verdict === 'object') break
+      if (verdict !== 'catchUp') throw new RequestError(verdict)
+      await toPromise((done) => consensus.linearize(done))
     }
-    waiting
-      .then(
-        () => this.#proposeAdmitted(request, call, finish, span, false),
-        (failure: unknown) => finish(toRequestError(failure), undefined),
-      )
-      .catch(onFatal)
+    const rejected = { op, call, isSentWhole: this.#isSentWhole(call) }
+    await fit.memoryWaits.retry(rejection, rejected, () => this.#checkMemory(request, call))
   }
 
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
