@@ -91,7 +91,6 @@ const both = 'tls.peer.mode=certManager,tls.client.mode=certManager'
 for (const [set, keepers, rendered] of [
   ['tls.client.mode=certManager', 'client=controller', []],
   ['tls.client.mode=certManager,tls.certManager.caKeeper=certManager', 'client=certManager', ['client']],
-  ['tls.client.mode=certManager,image.tag=0.6.0', undefined, ['client']],
   ['tls.client.mode=certManager,rbac.create=false', undefined, ['client']],
   [both, 'client=certManager,peer=certManager', ['peer', 'client']],
   [`${both},tls.certManager.caKeeper=controller`, 'client=controller,peer=controller', []],

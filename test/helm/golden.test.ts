@@ -304,11 +304,8 @@ for (const [file, manifests] of rendered) {
     const access = annotations['keelson/access']
     const forUsers = access?.includes('"generate":true') ? ['--create-lifecycle-secret=true'] : []
     const granted = grantedPermissions(at(role, 'rules'))
-    const forOlderImages = argsOf(controller).some((word) => word.startsWith('--initial-replicas='))
-      ? ['apps/statefulsets/scale patch named']
-      : []
     const forCas = annotations['keelson/authorities'] === undefined ? [] : ['/secrets get named']
-    const required = [...requiredPermissions([...argsOf(controller), ...forUsers]), ...forOlderImages, ...forCas]
+    const required = [...requiredPermissions([...argsOf(controller), ...forUsers]), ...forCas]
     assert.deepEqual(granted, [...new Set(required)].sort())
   })
 }

@@ -191,7 +191,7 @@ test('--reuse-values renders the same without the defaults of newer values', {
   assert.deepEqual(await render('production', ...unknown), await render('production'))
 })
 
-test("compaction to fit is a variable, which release 0.6 ignores, and the user's own setting replaces it", {
+test("compaction to fit is a variable, and the user's own setting replaces it", {
   skip,
 }, async () => {
   const settingsOf = async (...values: string[]) =>

@@ -17,7 +17,7 @@
 
 {{/*
 What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volumes`. The variables also serve commands that are run with
-`kubectl exec`. `flags` repeats them, because images before 0.5 have no variable for the addressing style.
+`kubectl exec`. `flags` repeats them for the pod's own command.
 */}}
 {{- define "keelson.s3Access" -}}
 {{- $s3 := .Values.backup.s3 -}}
@@ -63,7 +63,7 @@ What a pod needs to reach S3, as a JSON object with `env`, `envFrom` and `volume
 {{- $_ := set $pod "envFrom" $s3.envFrom }}
 {{- $_ := set $pod "volumes" $s3.volumes }}
 {{- if and $s3.envFrom (eq (toString .restartPolicy) "Always") }}
-{{- /* The files follow a rotation, which a Job is too short to need. Images before 0.7 read only the variables. */}}
+{{- /* The files follow a rotation, which a Job is too short to need. */}}
 {{- $mount := dict "name" "s3-credentials" "mountPath" "/s3-credentials" "readOnly" true }}
 {{- $_ := set $pod.env "S3_CREDENTIALS_DIR" $mount.mountPath }}
 {{- $_ := set $pod "volumes" (append $s3.volumes (dict "mount" $mount "source" (dict "secret" (dict "secretName" $s3.envFrom)))) }}

@@ -21,11 +21,9 @@
 {{- else }}
   valueFrom: { secretKeyRef: { name: {{ quote .name }}, key: username } }
 {{- end }}
-{{- /* The file follows a rotation. Images before 0.5 read only the variable. */}}
+{{- /* The file follows a rotation. */}}
 - name: KEELSONCTL_PASSWORD_FILE
   value: /login/password
-- name: KEELSONCTL_PASSWORD
-  valueFrom: { secretKeyRef: { name: {{ quote .name }}, key: {{ quote .key }} } }
 {{- else }}
 {{- range $variable, $key := dict "KEELSONCTL_USER" "username" "KEELSONCTL_PASSWORD" "password" }}
 - name: {{ $variable }}

@@ -61,7 +61,7 @@ would remove a member.
 {{- $pods := include "keelson.liveObjects" (dict "root" . "kind" "Pod") | fromJsonArray -}}
 {{- $membership := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-membership" (include "keelson.fullname" .)) -}}
 {{- $status := dig "data" "status.yaml" "" $membership | fromYaml -}}
-{{- /* A controller before 0.6 has the count only in its summary. */ -}}
+{{- /* For stored objects: a status from before 0.6 has the count only in its summary. */ -}}
 {{- $desired := dig "replicas" (dig "summary" "" $status | regexFind "/[0-9]+" | trimPrefix "/") $status | toString -}}
 {{- if or $pods $desired -}}
 {{ max (len $pods) (atoi $desired) }}

@@ -172,11 +172,6 @@ rules:
     resources: [statefulsets]
     resourceNames: [keelson]
     verbs: [get, list, watch, patch]
-  # Only for images before 0.7.
-  - apiGroups: [apps]
-    resources: [statefulsets/scale]
-    resourceNames: [keelson]
-    verbs: [patch]
   - apiGroups: ['']
     resources: [pods]
     verbs: [list, watch, patch]

@@ -666,7 +666,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-33498dd9
+  name: keelson-backup-bind-cba77d07
   namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.9.0
@@ -721,8 +721,6 @@ spec:
               value: root
             - name: KEELSONCTL_PASSWORD_FILE
               value: /login/password
-            - name: KEELSONCTL_PASSWORD
-              valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
@@ -821,8 +819,6 @@ spec:
                   value: root
                 - name: KEELSONCTL_PASSWORD_FILE
                   value: /login/password
-                - name: KEELSONCTL_PASSWORD
-                  valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
                 - name: "KEELSONCTL_REPORT_FILE"
                   value: "/dev/termination-log"
               securityContext:
@@ -920,8 +916,6 @@ spec:
                   value: root
                 - name: KEELSONCTL_PASSWORD_FILE
                   value: /login/password
-                - name: KEELSONCTL_PASSWORD
-                  valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
                 - name: "KEELSONCTL_COMMAND_TIMEOUT"
                   value: "10m"
               securityContext:
@@ -1276,8 +1270,6 @@ spec:
           value: root
         - name: KEELSONCTL_PASSWORD_FILE
           value: /login/password
-        - name: KEELSONCTL_PASSWORD
-          valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
         - name: "KEELSON_PEERS_HOST"
@@ -1359,8 +1351,6 @@ spec:
           value: root
         - name: KEELSONCTL_PASSWORD_FILE
           value: /login/password
-        - name: KEELSONCTL_PASSWORD
-          valueFrom: { secretKeyRef: { name: "keelson-root", key: "password" } }
         - name: "KEELSONCTL_COMMAND_TIMEOUT"
           value: "30s"
       securityContext:

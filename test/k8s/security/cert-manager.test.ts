@@ -17,7 +17,7 @@ import { CertManager, type TlsFiles } from '../cert-manager.ts'
 import { ChartRelease } from '../chart-release.ts'
 import { waitForControllerCondition } from '../controller-status.ts'
 
-// The last release without these protections.
+// The last release without these protections. Only a single member can move from it to this build.
 const version = '0.6.0'
 const program = builtRelease(version)
 const skip = skipLong || (program === undefined && missingRelease(version))
@@ -65,7 +65,8 @@ test("an upgrade closes the peer port to the issuer's other certificates, and fa
   // The issuer signs whatever an application asks for, including the members' names.
   const shop = await manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
   const values = 'tls.peer.mode=certManager,tls.certManager.issuerRef.name=company'
-  await sync(values, oldChart)
+  const open = `${values},env.KEELSON_PEER_REQUIRE_SAME_KEY=false`
+  await sync(open)
   assert.equal(await request(2380, '/members', shop), 200)
 
   await using client = new Client({
@@ -81,7 +82,7 @@ test("an upgrade closes the peer port to the issuer's other certificates, and fa
     await renewAndWait(manager, 'peer')
     await release.plane.kubectl('delete', 'pod', 'keelson-1')
     await release.rolledOut()
-    await sync(values, oldChart)
+    await sync(open)
   })
 })
 

@@ -37,7 +37,6 @@ spec:
       {{- $command = concat $command (list (printf "--base-every=%s" $archive.baseEvery) (printf "--verify-every=%s" $archive.verifyEvery)) }}
       {{- range default .Values.backup.recipients $archive.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
       {{- with $archive.takeOver }}{{ $command = append $command (printf "--take-over=%s" .) }}{{ end }}
-      {{- /* Variables, because images before 0.5 would reject the flags. */}}
       {{- $env := dict "KEELSONCTL_TAKE_OVER_RESTORED" "true" "KEELSONCTL_WAIT_FOR_CLUSTER" "10m" }}
       {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "env" $env "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}
 ---

@@ -29,7 +29,6 @@ spec:
         spec:
           {{- $command := list "keelsonctl" "snapshot" "save" (include "keelson.backupTarget" .) (printf "--keep=%d" (.Values.backup.retention | int)) }}
           {{- range .Values.backup.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
-          {{- /* A variable, because images before 0.5 would reject the flag. */}}
           {{- $env := dict "KEELSONCTL_REPORT_FILE" "/dev/termination-log" }}
           {{- include "keelson.backupPod" (dict "root" . "name" "backup" "command" $command "env" $env "claim" (default $name .Values.backup.existingClaim)) | nindent 10 }}
 {{- end }}
