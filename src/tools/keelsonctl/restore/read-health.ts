@@ -67,7 +67,7 @@ async function queryArchiver(namespace: KubeNamespace, pod: V1Pod): Promise<Heal
   const [response] = await Promise.allSettled([httpGet(`unix://${path}`, archiverStatusPath, {}, statusTimeoutMs)])
   if (response.status === 'rejected') return judgeSilentArchiver(pod, Date.now())
   const { status, body } = response.value
-  if (status === 404) throw new Error('an archiver before 0.6 reports its lag only as a metric')
+  if (status !== 200) throw new Error(`the archiver responded with status ${status}: use the plugin of its release`)
   const health = judgeArchiver(
     pod,
     parseShaped(body, archiverStatus, 'status of the archiver', 'Use the plugin of its release'),
@@ -83,8 +83,6 @@ async function queryArchiver(namespace: KubeNamespace, pod: V1Pod): Promise<Heal
 
 async function readDoubt(url: string): Promise<string | undefined> {
   const { status, body } = await httpGet(url, archiverForecastPath, {}, statusTimeoutMs)
-  // An archiver of 0.6 has no forecast.
-  if (status === 404) return undefined
   if (status !== 200) throw new Error(body)
   return parseShaped(body, archiverForecast, 'forecast of the archiver', 'Use the plugin of its release').doubt
 }

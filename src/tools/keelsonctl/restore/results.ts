@@ -43,7 +43,7 @@ const span = {
 
 /** The output of `archive list`. */
 export const archiveListing = object({
-  generations: list(object({ ...span, cluster_id: string, location: optional(string) })),
+  generations: list(object({ ...span, cluster_id: string, location: string })),
   outages: list(object({ ...span, kind: string })),
   problems: list(string),
 })
@@ -70,11 +70,9 @@ const origin = object({
   ...{ id: string, kind: string, timeMs: number, clusterId: string, source: string, sourceRevision: count },
   ...{ version: count, index: count, starts: list(object({ index: count, nonce: string })) },
   predecessors: list(object({ id: string, revision: count, timeMs: number, isSource: boolean, start: string })),
-  // Release 0.6 leaves it out.
-  isFoundedEmpty: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
-  // Releases up to 0.7 leave them out.
-  inheritsIfNew: (value: unknown, path: string): boolean => optional(boolean)(value, path) ?? false,
-  memberSettings: (value: unknown, path: string) => optional(list(memberSettings))(value, path) ?? [],
+  isFoundedEmpty: boolean,
+  inheritsIfNew: boolean,
+  memberSettings: list(memberSettings),
   // Releases up to 0.8 leave it out.
   startRevision: (value: unknown, path: string): number => optional(count)(value, path) ?? 0,
 })

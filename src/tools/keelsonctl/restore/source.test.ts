@@ -17,11 +17,10 @@ test('a point of the archive is never described by a time before its last change
   )
 })
 
-test("a target is read from the chart's annotation, or from the command of release 0.5", () => {
-  const command = ['keelsonctl', 'snapshot', 'save', 's3://old', '--keep=2', '--s3-region=r']
-  const template = { spec: { containers: [{ name: 'backup', command }] } }
+test("a target is read from the chart's annotation", () => {
+  const template = { spec: { containers: [{ name: 'backup' }] } }
   const annotated = (text: string) => toTarget({ annotations: { 'keelson/backup-target': text } }, template)
-  assert.deepEqual(toTarget({}, template), { template, location: 's3://old', storeFlags: ['--s3-region=r'] })
+  assert.throws(() => toTarget({}, template), /is missing: upgrade the release/)
   assert.equal(annotated('{"location":"/new","storeFlags":[]}')?.location, '/new')
   assert.throws(() => annotated('{"location":"/new"}'), /storeFlags must be a list/)
 })

@@ -109,8 +109,7 @@ export class SourceOpener implements AsyncDisposable {
     if (revision !== undefined) flags.push(`--to-revision=${revision}`)
     const { generations } = await listTargetArchive(runner, target)
     const clusterId = hexId((await readControllerState(this.#site)).record?.clusterId ?? 0n)
-    // Release 0.5 reports no location, and has no --cluster.
-    const hasOthers = generations.some((each) => each.location !== undefined && each.cluster_id !== clusterId)
+    const hasOthers = generations.some((each) => each.cluster_id !== clusterId)
     if (cluster !== undefined) flags.push(`--cluster=${cluster}`)
     else if (hasOthers && generations.some((each) => each.cluster_id === clusterId))
       flags.push(`--cluster=${clusterId}`)
