@@ -32,6 +32,7 @@ test('a waiting pod logs a peer connection failure once and keeps polling', asyn
       reason: '',
       volume: newVolumeRecord(realEntropy, 'keelson-1'),
       version: '3.7.1',
+      release: '0.0.0',
       advertisePeerUrls: ['https://keelson-1.keelson-peers:2380'],
       listenPeerUrls: ['https://127.0.0.1:0'],
       findPeers: async () => [url],
