@@ -166,7 +166,15 @@ export const stages = {
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',
     tests: ['test/e2e/upgrade/', 'test/sim/differential/'],
-    tools: ['release', 'release 0.6.0', 'release 0.5.0', 'release 0.4.0', 'release 0.3.0', 'release 0.2.0'],
+    tools: [
+      'release',
+      'release 0.7.0',
+      'release 0.6.0',
+      'release 0.5.0',
+      'release 0.4.0',
+      'release 0.3.0',
+      'release 0.2.0',
+    ],
     toolsOf: ['engine'],
   },
 
@@ -265,7 +273,13 @@ export const stages = {
     usesImageEngine: true,
     commands: ['suite -- kubernetes'],
     ...controlPlane,
-    tools: [...controlPlane.tools, 'kubernetes-addons', 'consumers argocd helm4 kubeadm moto', 'release'],
+    tools: [
+      ...controlPlane.tools,
+      'kubernetes-addons',
+      'consumers argocd helm4 kubeadm moto',
+      'release',
+      'release 0.6.0',
+    ],
     packages: { ...controlPlane.packages, 'age-keygen': 'age', ipset: 'ipset', iptables: 'iptables' },
   },
   containers: {

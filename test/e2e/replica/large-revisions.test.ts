@@ -7,7 +7,6 @@ import { startCluster } from '../../support/cluster.ts'
 import { startEtcdCluster } from '../../support/etcd-cluster.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
 
 const fast = ['--unsafe-no-fsync']
@@ -120,29 +119,4 @@ test('neither cluster crashes if the deleted keys take half of its heap', { skip
   )
   assert.equal(deleted, 7_400)
   await source.kv.put('after', '')
-})
-
-const release = builtRelease('0.6.0')
-
-test('a replica can return to 0.6 until it has copied a large revision', {
-  skip: fullFormOnly || (release === undefined && missingRelease('0.6.0')),
-}, async () => {
-  await using cluster = await startCluster({ members: 1, args: fast })
-  await using source = connect(cluster.endpoints)
-  await using replica = await startReplica(cluster.endpoints, { members: 3, args: fast })
-  await using client = connect(replica.endpoints)
-  await fill(source)
-  await assertCopied(source, client)
-  const [follower = assert.fail()] = await replica.followers()
-  const restartWith = async (program: string | undefined): Promise<void> => {
-    await follower.stop()
-    follower.program = program
-    await follower.start()
-  }
-  await restartWith(release)
-  await source.kv.delete('big/', { prefix: true })
-  await replicaCalls(client).waitFor('the wait is reported', ({ error }) => error.includes('is down or older'))
-  await restartWith(undefined)
-  await assertCopied(source, client)
-  await replica.assertConsistent()
 })

@@ -88,16 +88,17 @@ const oldProgram = previousProgram()
 const skip = fullFormOnly || (oldProgram === undefined && missingRelease(previousRelease.version))
 
 for (const role of ['sender', 'receiver'] as const) {
-  test(`a broken transfer starts again with the previous release as its ${role}`, { skip }, async () => {
+  test(`a broken transfer continues with the previous release as its ${role}`, { skip }, async () => {
     const program = role === 'sender' ? oldProgram : undefined
     await using cluster = await startCluster({ members: 1, proxied: true, args, program })
     const { proxy, finish } = await holdTransfer(cluster, role === 'receiver' ? oldProgram : undefined)
     proxy.breakAll()
-    await finish()
+    const ratio = await finish()
+    assert.ok(ratio <= 1.3, `${ratio} times the store was sent`)
   })
 }
 
-test('the previous release deletes the delivered files', { skip }, async () => {
+test('the previous release takes over the delivered files, and leaves none behind', { skip }, async () => {
   await using cluster = await startCluster({ members: 1, proxied: true, args })
   const { learner, proxy, finish } = await holdTransfer(cluster)
   proxy.cut()

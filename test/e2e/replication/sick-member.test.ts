@@ -114,8 +114,7 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
       ['lease', 'keep-alive', '--once', id.toString(16)],
     ]
     await Promise.all([
-      // A watch moves only if a peer reports how far it has compacted, which 0.7 does not.
-      useClients('after', { watchesResume: condition !== 'isolated' && !hasOldPeers }),
+      useClients('after', { watchesResume: condition !== 'isolated' }),
       ...requests.map((command) => succeed(cluster.endpoints.join(), command)),
       eventually(
         'the gateway client moves',

@@ -60,7 +60,7 @@ export class LargeRevisions {
         `revision ${revision} has more than ${Math.floor(bytesMax / MiB)} MiB of keys and values that the copy lacks`,
       )
     }
-    const reason = `revision ${revision} is larger than ${entryBytesMax / MiB} MiB, and a member of this cluster is down or older than 0.7: start, upgrade or remove that member`
+    const reason = `revision ${revision} is larger than ${entryBytesMax / MiB} MiB, and a member of this cluster has not responded since the upgrade: start or remove that member`
     await this.#waitUntil(() => maintenance.raiseProtocolLevel(ProtocolLevel.LargeRevisions), reason, signal)
     return description
   }
