@@ -138,6 +138,7 @@ const replicas = {
   NotPrimary: ['No', 'The cluster was demoted while the write was in flight', 'Retry'],
   ReplicaDiverged: ['No', 'The replica no longer copies its source', runbook('Replica diverged')],
   SourceUsersChanged: ['No', "The replica has diverged, and cannot check logins against its source's users", runbook('Replica diverged')],
+  AnonymousOnReplica: ['No', 'The replica would forward the request with its own certificate, to a source without authentication', '[Require certificates](../guides/standby.md#who-may-use-a-standby)'],
   ReplicaStateChanged: ['Maybe', 'A promotion, demotion or other change of the replica happened during the request', replicaStatus],
   CompactionHeld: ['No', 'The cluster that this one feeds still needs the revisions', `Retry later. ${replicaStatus}`],
   AuthChangeOnReplica: ['No', 'A replica copies its users and roles', atSource],
@@ -161,7 +162,8 @@ export const otherErrors: readonly (readonly [texts: readonly string[], code: Co
 ]
 
 /** Errors between members, or from etcd, which a client of Keelson never gets. */
-type Unlisted = 'ClusterIdMismatch' | 'TimeoutWaitAppliedIndex' | 'NotAuthorized' | 'SnapshotBusy' | 'SnapshotStale'
+type Unlisted =
+  'ClusterIdMismatch' | 'TimeoutWaitAppliedIndex' | 'JoinNotAdded' | 'NotAuthorized' | 'SnapshotBusy' | 'SnapshotStale'
 
 export const errorNotes: Readonly<Record<Exclude<Reason, Unlisted>, Note>> = {
   ...availability,

@@ -230,6 +230,10 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: "keelson: this replica has diverged, and its source's users have changed since: use the source, and rebuild this replica",
   },
+  AnonymousOnReplica: {
+    code: Code.PermissionDenied,
+    text: 'keelson: this replica uses a certificate at its source, so it admits no anonymous client beyond loopback: present a certificate (--client-cert-auth), or start its members with --follow-allow-anonymous',
+  },
   QuotaChangeOnReplica: {
     code: Code.FailedPrecondition,
     text: 'keelson: this cluster is a replica: change quotas at its source, from which they are copied',
@@ -276,6 +280,11 @@ export const errorTable = {
   },
   /** The reason is appended to the message. */
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: the region change was rejected' },
+  /** The detail is the command that adds the member. */
+  JoinNotAdded: {
+    code: Code.PermissionDenied,
+    text: 'keelson: without a peer certificate or a shared secret, only a member that was added may join this cluster',
+  },
   NotAuthorized: {
     code: Code.PermissionDenied,
     text: 'keelson: this call is not signed with the secret of the cluster',

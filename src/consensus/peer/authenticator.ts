@@ -42,6 +42,10 @@ export class PeerAuthenticator {
     this.#ownChallenge = entropy.bytes(16).toString('hex')
   }
 
+  get hasSecret(): boolean {
+    return this.#secret !== undefined
+  }
+
   /** Headers to add to every response. */
   get responseHeaders(): Readonly<Record<string, string>> {
     return this.#secret === undefined ? {} : { [challengeHeader]: this.#ownChallenge }

@@ -105,6 +105,8 @@ export interface CallSource {
   readonly from: bigint
   /** Aborts when the caller disconnects. */
   readonly signal: AbortSignal
+  /** True if the caller has shown a verified certificate, or proved that it knows the cluster secret. */
+  readonly isProven: boolean
 }
 
 /** A thrown `RequestError` reaches the caller as a `RequestError`. */
@@ -145,9 +147,11 @@ function toRoutes<Names extends CallName>(
 ): CallRoutes<Names> {
   const toRoute = <Name extends Names>(name: Name): PeerRpc => ({
     ...admissions[rows[name].callers],
-    handle: async (from, body, signal, hasCertificate = false) => {
+    handle: async (from, body, signal, hasCertificate = false, hasProof = false) => {
       const request = readRequest(name, body, signing, hasCertificate)
-      return rows[name].response.encode(await handlers[name](request, { from, signal }))
+      return rows[name].response.encode(
+        await handlers[name](request, { from, signal, isProven: hasCertificate || hasProof }),
+      )
     },
   })
   const names = Object.keys(handlers) as Names[]

@@ -27,8 +27,9 @@ export interface PeerRpc {
    * A thrown `RequestError` reaches the caller as a `RequestError`.
    * @param signal aborts when the caller disconnects
    * @param hasCertificate true if the peer port has verified the caller's certificate
+   * @param hasProof true if the call has passed the check of the cluster secret
    */
-  handle(from: bigint, body: Buffer, signal: AbortSignal, hasCertificate?: boolean): Promise<Buffer>
+  handle(from: bigint, body: Buffer, signal: AbortSignal, hasCertificate?: boolean, hasProof?: boolean): Promise<Buffer>
 }
 
 export interface PeerHandlers<M> {

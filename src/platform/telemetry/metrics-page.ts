@@ -16,6 +16,10 @@ The [monitoring guide](../guides/monitoring.md) covers alerts and dashboards.
 
 Metrics that etcd also has use the same names, labels and buckets. A metric with labels appears after its first use, except for
 \`grpc_server_*\`, which starts at 0 for every etcd method, and the other counters that alerts use.
+
+While authentication is enabled, the client port names no users or tenants: it omits \`keelson_top_client_*\`, and the label \`prefix\` holds
+the quota's position in root's \`keelsonctl quota list\`, such as \`#2\`. The URLs of \`--listen-metrics-urls\` always show the names.
+
 The standard \`process_*\`, \`nodejs_*\` and \`os_fd_*\` metrics are also exported.
 `
 

@@ -31,6 +31,7 @@ import { serverVersion } from '../config/version.ts'
 import type { Host } from '../member/host.ts'
 import { replicaHandlers } from '../replica/service.ts'
 import type { Activity } from './activity.ts'
+import { AnonymousGate } from './anonymous-gate.ts'
 import { ConsoleMount } from './console-mount.ts'
 import { debugVars } from './debug-vars.ts'
 import { diagnosticsHandlers } from './diagnostics-service.ts'
@@ -88,9 +89,11 @@ export async function openHandlers(
     ],
     startSpan: tracer && ((name, options) => tracer.start(name, options)),
   })
-  const hosted = { services: services.hosted, timers, observer }
+  const gate = new AnonymousGate(host, config.remoteAccess)
+  const hosted = { services: gate.guardServices(services.hosted), timers, observer }
   const grpc = await openGrpc(context, { ...hosted, resources: host.resources, recorder: activity.recorder })
-  const monitoring = monitoringRoutes(context, host, services, activity, servesClients)
+  const monitoring = (showsNames: () => boolean) =>
+    monitoringRoutes(context, host, { services, activity, servesClients, showsNames })
   const maxMessageBytes = config.maxRequestBytes + receiveOverheadBytes
   const recording = activity.recording('http')
   const gateway = { ...hosted, log: logger.child('protocols/http/gateway.ts'), maxMessageBytes, recording }
@@ -105,7 +108,8 @@ export async function openHandlers(
     regions,
   })
   const routes: HttpHandlerOptions = {
-    ...monitoring,
+    // A scrape needs no login, so it shows names only if any client could list them.
+    ...monitoring(() => host.running?.auth.enabled === false && !gate.isClosed),
     ...clientRoutes(context, host, gateway),
     console: webConsole.route('client'),
     mount: 'client',
@@ -117,9 +121,12 @@ export async function openHandlers(
     services,
     grpc,
     console: webConsole,
-    metrics: createHttpHandler({ ...monitoring, console: webConsole.route('metrics'), mount: 'metrics' }),
-    client: { http: createHttpHandler(plainAlone ? routes : withPlain), upgrade: createUpgradeHandler(routes) },
-    plain: createPlainApiHandler(withPlain),
+    metrics: createHttpHandler({ ...monitoring(() => true), console: webConsole.route('metrics'), mount: 'metrics' }),
+    client: {
+      http: gate.guardHttp(createHttpHandler(plainAlone ? routes : withPlain)),
+      upgrade: createUpgradeHandler(routes),
+    },
+    plain: gate.guardHttp(createPlainApiHandler(withPlain)),
   }
 }
 
@@ -142,13 +149,19 @@ async function openGrpc(
   })
 }
 
+interface Monitored {
+  readonly services: Services
+  readonly activity: Activity
+  readonly servesClients: () => boolean
+  /** Whether the metrics may name clients and the prefixes of quotas. */
+  readonly showsNames: () => boolean
+}
+
 /** Health, metrics and version routes, served on both the client port and the metrics port. */
 function monitoringRoutes(
   { config, logger, metrics, access, regions }: ProcessContext,
   host: Host,
-  services: Services,
-  activity: Activity,
-  servesClients: () => boolean,
+  { services, activity, servesClients, showsNames }: Monitored,
 ): Omit<HttpHandlerOptions, 'mount'> {
   return {
     health: withProbeMetrics({ ...createProbe(host, timers), servesClients }, metrics),
@@ -156,8 +169,9 @@ function monitoringRoutes(
       refreshLabeledMetrics(metrics, host)
       refreshQueueMetrics(metrics, { config, host, services, passwords: access.passwords })
       refreshMemoryMetrics(metrics, host, config)
-      refreshActivityMetrics(metrics, activity)
-      refreshQuotaMetrics(metrics, host)
+      // All ports share the cells. `render` reads them before it yields, so no other scrape can refill them in between.
+      refreshActivityMetrics(metrics, activity, { showsNames: showsNames() })
+      refreshQuotaMetrics(metrics, host, { showsNames: showsNames() })
       regions?.refreshMetrics()
       return metrics.render(format)
     },
@@ -166,7 +180,7 @@ function monitoringRoutes(
       etcdcluster: host.clusterVersion() ?? 'not_decided',
       storage: host.storageVersion() ?? 'unknown',
     }),
-    debugVars: () => debugVars(host),
+    debugVars: () => debugVars(host, config),
     revision: () => host.running?.machine.store.revision,
     log: logger.child('protocols/http/handler.ts'),
   }

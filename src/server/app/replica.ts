@@ -1,7 +1,9 @@
 /** Connects `src/server/replica` to the process: its flags, its network, and the first start with `--follow`. */
+
 import { join } from 'node:path'
 import type { ClientOptions } from '../../client/options.ts'
 import type { Network } from '../../operations/follower/connection.ts'
+import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import { realEntropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
@@ -15,6 +17,7 @@ import { memberDirectory, memberNames } from '../member/data-files.ts'
 import type { Host, HostOptions } from '../member/host.ts'
 import { rejectV2Keys } from '../member/start/v2-data.ts'
 import { openSourceSnapshot } from '../replica/follow/source-snapshot.ts'
+import { findExposure } from '../replica/lent-certificate.ts'
 import { Replica, type ReplicaOptions } from '../replica/replica.ts'
 
 export function replicaOptions(
@@ -34,14 +37,32 @@ export function replicaOptions(
     // Each interrupted first start leaves a downloaded snapshot behind, and these would fill the disk.
     await removeDownloads(realFiles, config)
     const createNetwork = (dialTimeoutMs: number): Network => lazyNetwork(config, logger, dialTimeoutMs)
-    const checkSource = (endpoint: string) => checkV2Keys(endpoint, config, logger)
+    const checkSource = async (source: RemoteMember): Promise<void> => {
+      await rejectExposure(source, endpoints, config)
+      await checkV2Keys(source.endpoint, config, logger)
+    }
     return openSourceSnapshot({ ...common, createNetwork, checkSource, endpoints, ownClusterId })
   }
   const network = lazyNetwork(config, logger)
   return {
-    openReplica: (member) => new Replica(member, { ...common, ...callbacks, network, follow, hasAutoCompaction }),
+    openReplica: (member) =>
+      new Replica(member, {
+        ...common,
+        ...callbacks,
+        network,
+        follow,
+        hasAutoCompaction,
+        certificatePolicy: config.remoteAccess,
+      }),
     backup: follow && (() => loadSourceSnapshot(follow)),
   }
+}
+
+/** Asks the source for its auth status only if that status matters. */
+async function rejectExposure(source: RemoteMember, endpoints: readonly string[], config: Config): Promise<void> {
+  const exposure = findExposure(config.remoteAccess, { endpoints, hasAuth: false })
+  if (exposure !== undefined && !(await source.readAuthStatus()).enabled)
+    throw new Error(`${exposure}. Nothing was changed`)
 }
 
 /** A source may serve only gRPC, so a failed request is no reason to stop. */

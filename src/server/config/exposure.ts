@@ -1,7 +1,9 @@
 /** Decides which listeners other machines can reach, and rejects the settings that would leave them less protected than asked. */
+
 import { isLoopback, isSecureScheme } from '../../base/address.ts'
 import { invalidConfigError } from './config-error.ts'
 import type { Values } from './flags.ts'
+import { clientTls, requiresClientCertificate } from './tls.ts'
 import { formatUrlList, type Url } from './urls.ts'
 
 /** The listen URLs that serve keys. */
@@ -10,8 +12,16 @@ export function clientListenUrls(values: Values): Url[] {
 }
 
 /** False for a loopback address and for a Unix socket. */
-export function isBeyondLoopback({ host, path }: Url): boolean {
+function isBeyondLoopback({ host, path }: Url): boolean {
   return path === '' && !isLoopback(host)
+}
+
+/** The listen URLs that serve keys to other machines without asking for a certificate. */
+export function anonymousClientUrls(values: Values): Url[] {
+  const asksForCertificate = requiresClientCertificate(clientTls(values))
+  return clientListenUrls(values).filter(
+    (url) => isBeyondLoopback(url) && !(asksForCertificate && isSecureScheme(url.scheme)),
+  )
 }
 
 /**

@@ -1,7 +1,10 @@
 /** The flags of a replica: its source, and its credentials for a source or a target. */
+
 import { invalidConfigError } from './config-error.ts'
+import { anonymousClientUrls } from './exposure.ts'
 import type { Values } from './flags.ts'
 import type { InitialMember } from './initial-cluster.ts'
+import { urlStrings } from './urls.ts'
 
 /** How this member authenticates itself to the cluster that it follows or feeds. */
 export interface RemoteAccess {
@@ -10,6 +13,10 @@ export interface RemoteAccess {
     | { readonly ca?: string | undefined; readonly cert?: string | undefined; readonly key?: string | undefined }
     | undefined
   readonly credentials: { readonly user: string; readonly password: string } | undefined
+  /** True if the member has a certificate that anonymous clients must not use. */
+  readonly protectsCertificate: boolean
+  /** The listen URLs at which clients on other machines need no certificate. */
+  readonly anonymousUrls: readonly string[]
 }
 
 /** @throws ConfigError */
@@ -31,6 +38,8 @@ export function remoteAccess(values: Values): RemoteAccess {
   return {
     tlsFiles: ca === undefined && cert === undefined ? undefined : { ca, cert, key },
     credentials: user === '' ? undefined : { user: user.trimEnd(), password },
+    protectsCertificate: cert !== undefined && !values['follow-allow-anonymous'],
+    anonymousUrls: urlStrings(anonymousClientUrls(values)),
   }
 }
 

@@ -36,6 +36,11 @@ export interface SharedTlsSettings {
   readonly selfSignedValidityYears: number
 }
 
+/** As in etcd, a trusted CA file alone makes client certificates mandatory. */
+export function requiresClientCertificate({ clientCertAuth, trustedCaFile }: TlsConfig): boolean {
+  return clientCertAuth || trustedCaFile !== ''
+}
+
 export function clientTls(values: Values): TlsConfig {
   return {
     certFile: values['cert-file'],

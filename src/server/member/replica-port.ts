@@ -19,6 +19,8 @@ export interface WriteOrigin {
 export interface ReplicaPort {
   /** Set while reads and watches are proxied to the source. */
   readonly keys: KeysPort | undefined
+  /** True while this replica must admit no anonymous client beyond loopback. See `replica/lent-certificate.ts`. */
+  readonly lendsCertificate: boolean
   /** Called at the start, and after the member's role or the replica state has changed. */
   onChange(): void
   /** Called after changes from the source have been applied. */

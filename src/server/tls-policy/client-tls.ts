@@ -1,4 +1,5 @@
 /** TLS for the client URLs and the metrics URLs. */
+
 import { join } from 'node:path'
 import type { Clock } from '../../platform/io/clock.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
@@ -8,16 +9,11 @@ import type { WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { ListenTls } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
+import { requiresClientCertificate } from '../config/tls.ts'
 import type { Url } from '../config/urls.ts'
 import { dataNames } from '../member/data-files.ts'
 import { checkCertificateAddress } from './address-check.ts'
-import {
-  type Credentials,
-  describeTlsConfig,
-  type OnCertificate,
-  openCredentials,
-  requiresClientCertificate,
-} from './credentials.ts'
+import { type Credentials, describeTlsConfig, type OnCertificate, openCredentials } from './credentials.ts'
 import { ensureSelfSignedCertificate, type SelfSignedOptions } from './self-signed.ts'
 
 export interface TlsDeps {

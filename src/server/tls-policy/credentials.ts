@@ -1,4 +1,5 @@
 /** Builds the TLS settings for client traffic or peer traffic from the certificate, key, CA and CRL files. */
+
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -11,6 +12,7 @@ import { systemTrustStore } from '../../platform/tls/system-trust.ts'
 import { TrustStore } from '../../platform/tls/trust-store.ts'
 import { type NamedFile, WatchedFiles } from '../../platform/tls/watched-files.ts'
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
+import { requiresClientCertificate } from '../config/tls.ts'
 import { checkAllowLists } from './allowed.ts'
 import { checkRevocation, parseRevocationList, revocationFileBytesMax } from './revocation-list.ts'
 
@@ -49,11 +51,6 @@ export interface CredentialsOptions {
  * 1.3.
  */
 const tls13Suites = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256']
-
-/** As in etcd, a trusted CA file alone makes client certificates mandatory. */
-export function requiresClientCertificate({ clientCertAuth, trustedCaFile }: TlsConfig): boolean {
-  return clientCertAuth || trustedCaFile !== ''
-}
 
 /** @throws Error that names the flag and the unusable file */
 export async function openCredentials(options: CredentialsOptions): Promise<WatchedFiles<Credentials>> {

@@ -2,14 +2,15 @@
  * TLS between members. Each member is both server and client. It presents its certificate and verifies the peer's
  * certificate in both directions. Outgoing connections use `--peer-client-cert-file`, if it is set.
  */
+
 import { join } from 'node:path'
 import type { PeerTls } from '../../consensus/peer/peer-tls.ts'
 import { resolver } from '../../platform/io/dns/lookup.ts'
 import type { Config } from '../config/config.ts'
+import { requiresClientCertificate } from '../config/tls.ts'
 import { dataNames } from '../member/data-files.ts'
 import { checkCertificateAddress } from './address-check.ts'
 import { openPortCredentials, type ReloadStatus, type TlsDeps, urlHosts } from './client-tls.ts'
-import { requiresClientCertificate } from './credentials.ts'
 import { selectLocalAddress } from './local-address.ts'
 
 /** @throws Error that names the flag and the unusable file */

@@ -1,4 +1,5 @@
 /** The Clients service on a real cluster, and the `keelsonctl` commands that use it. One member runs the grpc-js host. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Code } from '../../../src/base/errors.ts'
@@ -6,6 +7,7 @@ import { AuthorKind, Client, compare, op } from '../../../src/client/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { freePorts } from '../../support/free-port.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { annLogin, enableTestAuth, rootLogin } from '../security/auth-setup.ts'
@@ -14,6 +16,8 @@ test('clients and authors', async (t) => {
   await using cluster = await TestCluster.create({ args: ['--bcrypt-cost=4'] })
   const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
   second.args = [...second.args, '--grpc-host=grpc-js']
+  const metricsEndpoint = `127.0.0.1:${await freePorts(1)}`
+  third.args = [...third.args, `--listen-metrics-urls=http://${metricsEndpoint}`]
   await cluster.startAll()
   await enableTestAuth(first.endpoint)
   const connect = (endpoint: string, credentials: typeof annLogin): Client =>
@@ -51,7 +55,7 @@ test('clients and authors', async (t) => {
     assert.equal(ann.userAgents.length, 1)
     await eventually("the third member's metrics show ann", async () => {
       await annOnThird.put('ann/jobs/1', 'x')
-      const metrics = await scrape(third.endpoint)
+      const metrics = await scrape(metricsEndpoint)
       assert.match(metrics, /^keelson_top_client_connections_count\{client="user:ann"\} 1$/m)
       assert.match(metrics, /^keelson_top_client_watchers_count\{client="user:ann"\} 2$/m)
       for (const name of ['requests_count', 'traffic_bytes', 'wait_seconds'])
@@ -61,6 +65,15 @@ test('clients and authors', async (t) => {
         )
       return true
     })
+    await root.quotas.set('ann/', { keys: 1000 })
+    await eventually('the metrics port names the quota', async () =>
+      (await scrape(metricsEndpoint)).includes('keelson_quota_limit_keys_count{prefix="ann/"} 1000'),
+    )
+    const withoutLogin = await scrape(third.endpoint)
+    assert.doesNotMatch(withoutLogin, /\bann\b/)
+    assert.match(withoutLogin, /^keelson_quota_limit_keys_count\{prefix="#1"\} 1000$/m)
+    assert.match(withoutLogin, /^keelson_quota_used_keys_count\{prefix="#1"\} [1-9]/m)
+    await root.quotas.remove('ann/')
     for (const watch of watches) watch.close()
     await Promise.all(watching)
     await eventually('the watchers are gone', async () => ((await findAnn())?.watchers === 0 ? true : undefined))

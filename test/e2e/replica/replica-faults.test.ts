@@ -149,7 +149,8 @@ test('a member that opens with a diverged state, as after a snapshot, closes the
   const member = { stopping: false, isLeader: false, machine: { membership: { replica }, store: { revision: 1 } } }
   const interruptStreams = mock.fn()
   const logger = { info: () => undefined, warn: () => undefined }
-  new Replica(member as unknown as Member, { interruptStreams, logger } as unknown as ReplicaOptions).onChange()
+  const options = { interruptStreams, logger, certificatePolicy: { protectsCertificate: false, anonymousUrls: [] } }
+  new Replica(member as unknown as Member, options as unknown as ReplicaOptions).onChange()
   assert.equal(interruptStreams.mock.callCount(), 1)
 })
 

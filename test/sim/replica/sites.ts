@@ -90,6 +90,7 @@ export class Sites {
         network,
         follow: undefined,
         hasAutoCompaction: false,
+        certificatePolicy: { protectsCertificate: false, anonymousUrls: [] },
         clock: owner,
         entropy: owner.entropy,
       })

@@ -8,12 +8,14 @@ import { mkdir, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
+import { errorTable } from '../../../base/errors.ts'
 import { createLogger } from '../../../platform/telemetry/log.ts'
 import { StoreUsageError } from './store-command.ts'
 
 const attemptsMax = 30
 const retryMs = 1_000
 const responseTimeoutMs = 5_000
+const loginErrors: readonly unknown[] = [errorTable.UserEmpty.text, errorTable.AnonymousOnReplica.text]
 
 /** A file in the data directory that holds the client URL of the cluster being joined. */
 const joinAddressFile = 'join-address'
@@ -123,6 +125,17 @@ async function saveJoinAddress(dataDir: string, url: string): Promise<void> {
   }
 }
 
+/** The peer port lists the members without a login, and then decides whether this process may join. */
+async function fetchMembersFromPeerPort(clientUrl: string): Promise<readonly ListedMember[]> {
+  const get = async (url: string): Promise<unknown> =>
+    (await fetch(url, { signal: AbortSignal.timeout(responseTimeoutMs) })).json()
+  const { peer_urls: [peerUrl] = [] } = (await get(`${clientUrl}/debug/vars`)) as { peer_urls?: string[] }
+  // Release 0.8 does not report its peer URLs.
+  if (peerUrl === undefined)
+    throw new Error('it requires a login: add -- --join=PEER_URL instead of its client address')
+  return (await get(`${peerUrl}/members`)) as ListedMember[]
+}
+
 async function fetchMembers(clientUrl: string): Promise<readonly ListedMember[]> {
   const response = await fetch(`${clientUrl}/v3/cluster/member/list`, {
     method: 'POST',
@@ -131,5 +144,6 @@ async function fetchMembers(clientUrl: string): Promise<readonly ListedMember[]>
   })
   const { members = [], message } = (await response.json()) as { members?: ListedMember[]; message?: string }
   if (members.some(({ name }) => name)) return members
+  if (loginErrors.includes(message)) return fetchMembersFromPeerPort(clientUrl)
   throw new Error(message ?? `the response (HTTP ${response.status}) lists no members`)
 }

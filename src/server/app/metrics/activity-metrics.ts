@@ -4,11 +4,15 @@ import type { Activity } from '../activity.ts'
 
 const reportedClients = 10
 
-export function refreshActivityMetrics(metrics: Metrics, { table, audit }: Pick<Activity, 'table' | 'audit'>): void {
+export function refreshActivityMetrics(
+  metrics: Metrics,
+  { table, audit }: Pick<Activity, 'table' | 'audit'>,
+  { showsNames }: { readonly showsNames: boolean },
+): void {
   const { topClientRequests, topClientBytes, topClientWait, topClientConnections, topClientWatchers } = metrics
   for (const family of [topClientRequests, topClientBytes, topClientWait, topClientConnections, topClientWatchers])
     family.clear()
-  for (const { id, reads, writes, connections, watchers } of table.list(reportedClients).clients) {
+  for (const { id, reads, writes, connections, watchers } of showsNames ? table.list(reportedClients).clients : []) {
     for (const [kind, traffic] of Object.entries({ read: reads, write: writes })) {
       topClientRequests.with(id, kind).value = traffic?.requests ?? 0
       topClientBytes.with(id, kind).value = traffic?.bytes ?? 0

@@ -6,6 +6,8 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
+import { errorTable, hasReason } from '../../../base/errors.ts'
+import { formatMemberAddCommand } from '../../../base/member-add-command.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
 import { sendCall } from '../../../consensus/peer/calls.ts'
 import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'
@@ -222,7 +224,15 @@ async function joinWithRetry(client: PeerClient, options: JoinOptions): Promise<
   }
 }
 
-/** Adds this member as a learner, unless the member list shows that an interrupted earlier attempt added it. */
+function describeMissingAdd({ name, advertisePeerUrls }: JoinOptions['config']): string {
+  return (
+    `${errorTable.JoinNotAdded.text}. Nothing was changed. To let members join without that step, give all of them peer certificates ` +
+    'with --peer-client-cert-auth, or the same --lifecycle-secret-file. To add this member, run the following as root, and then ' +
+    `start it again with the same flags: ${formatMemberAddCommand(name, advertisePeerUrls)}`
+  )
+}
+
+/** Adds this member as a learner, unless the member list shows that an operator or an interrupted attempt has added it. */
 async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOptions): Promise<JoinInfo> {
   const { advertisePeerUrls } = options.config
   const sorted = [...advertisePeerUrls].sort().join()
@@ -240,6 +250,7 @@ async function tryToJoin(client: PeerClient, urls: Set<string>, options: JoinOpt
     if (added.member === undefined) throw new Error('the response contains no member')
     return { clusterId, memberId: added.member.id, members: added.members }
   } catch (cause) {
+    if (hasReason(cause, 'JoinNotAdded')) throw new StartupError('badFlags', describeMissingAdd(options.config))
     // Move this URL to the end, so that the next attempt tries the others first.
     urls.delete(url)
     urls.add(url)

@@ -30,7 +30,7 @@ export interface SourceSnapshotOptions {
   readonly ownClusterId: bigint
   readonly createNetwork: (dialTimeoutMs: number) => Network
   /** Called before the download. Throws to reject the source. */
-  readonly checkSource?: (endpoint: string) => Promise<void>
+  readonly checkSource?: (source: RemoteMember) => Promise<void>
   readonly clock: Clock
   readonly entropy: Entropy
   readonly logger: Logger
@@ -75,7 +75,7 @@ async function downloadSourceSnapshot(options: SourceSnapshotOptions): Promise<B
     clock,
     onRetry: (error) => logger.warn('cannot reach the source; retrying', { error: explainRemoteError(error) }),
   })
-  await options.checkSource?.(source.endpoint)
+  await options.checkSource?.(source)
   logger.info("downloading the source's snapshot", {
     endpoint: source.endpoint,
     'source-cluster-id': hexId(source.clusterId),

@@ -67,7 +67,7 @@ async function restore(client: Client, { world, random, target, note }: FaultCon
   for (const machine of machines) if (random.chance(0.5)) machine.crashAtFileCall('power', random.between(1, 60))
 }
 
-async function join(_: Client, { world, note }: FaultContext): Promise<void> {
+async function join(client: Client, { world, note }: FaultContext): Promise<void> {
   if (world.inService.length >= machinesMax) return
   const urls = (): string[] => world.inService.flatMap(({ peerUrls }) => peerUrls)
   const config = { initialClusterState: 'existing' as const, join: urls() }
@@ -82,6 +82,9 @@ async function join(_: Client, { world, note }: FaultContext): Promise<void> {
       machine.crash('kill', 'to get another --join')
     }
   })
+  // Simulated members have neither peer certificates nor a secret.
+  if (world.newestMember?.auth.enabled)
+    await client.call(cluster.memberAdd, { peerUrls: [...machine.peerUrls], isLearner: true })
 }
 
 async function addVoter(client: Client, { world, note }: FaultContext): Promise<void> {

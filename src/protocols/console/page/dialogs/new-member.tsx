@@ -1,9 +1,11 @@
 /** Dialogs for adding and replacing a member. The console cannot start a process, so it shows the command that does. */
+
 import { useState } from 'preact/hooks'
 import { encodeText, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate } from '../../messages.ts'
-import { buildJoinCommand, type NewMember } from '../formats/join-command.ts'
+import { buildAddCommand, buildJoinCommand, type NewMember } from '../formats/join-command.ts'
 import { memberName } from '../server/cluster.ts'
+import { session } from '../server/requests.ts'
 import { CopyButton } from '../ui/clipboard.tsx'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Field } from '../ui/form.tsx'
@@ -23,6 +25,21 @@ function findJoinUrls({ members, regions }: ClusterUpdate, replaced: ClusterMemb
   return members
     .filter(({ id, status }) => status !== undefined && id !== replaced?.id && (region?.memberIds.includes(id) ?? true))
     .flatMap(({ peerUrls }) => peerUrls.slice(0, 1).map(unescapeText))
+}
+
+function AddStep({ command }: { command: string }) {
+  return (
+    <>
+      <p>
+        Authentication is on, so first add the member as root. You can skip this step if the members have peer
+        certificates or a shared secret.
+      </p>
+      <pre class="command">{command}</pre>
+      <div class="row">
+        <CopyButton name="member add command" bytes={encodeText(command)} />
+      </div>
+    </>
+  )
 }
 
 /** @param replaced a member that has just been removed, whose name and URLs are the defaults */
@@ -53,6 +70,7 @@ export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; repla
           <Field label="Peer URLs" name="peerUrls" initial={initial.peerUrls} />
           <Field label="Client URLs" name="clientUrls" initial={initial.clientUrls} />
         </div>
+        {session().authEnabled && <AddStep command={buildAddCommand(typed)} />}
         <p>
           Run this command on the new member's machine. Add the other flags that the members use, such as those for TLS
           {cluster.regions.length > 0 && ' and C-Raft'}, but not <code>--initial-cluster</code>. The member joins as a

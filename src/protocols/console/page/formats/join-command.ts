@@ -1,4 +1,5 @@
 /** The command that starts a new member. */
+import { formatMemberAddCommand } from '../../../../base/member-add-command.ts'
 import { quoteShellWord } from '../../../../base/shell-word.ts'
 
 /** Each list of URLs is separated by commas. */
@@ -16,6 +17,10 @@ function toListenUrl(url: string): string {
 
 function splitUrls(list: string): string[] {
   return list.split(/[\s,]+/).filter((url) => url !== '')
+}
+
+export function buildAddCommand({ name, peerUrls }: NewMember): string {
+  return formatMemberAddCommand(name, splitUrls(peerUrls))
 }
 
 /** @param joinUrls peer URLs of running members */
