@@ -126,7 +126,7 @@ the snapshots from before a reinstallation or a restore:
       if (member === undefined) return snapshotDirectory(flags['data-dir'], flags, session, write)
       const snapshot = member.client.maintenance.snapshot({ timeoutMs, signal })
       using progress = showProgress({ label: `saving ${name}` })
-      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member.endpoint))
+      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member))
       version = snapshot.version
       return written
     }
@@ -183,7 +183,7 @@ the snapshots from before a reinstallation or a restore:
 async function findMember(session: Session, signal: AbortSignal): Promise<SnapshotMember> {
   const endpoints = await session.endpoints()
   return chooseMember(session, signal).catch((cause: unknown) => {
-    throw explainFailure(cause, endpoints.join())
+    throw explainFailure(cause, { endpoint: endpoints.join(), doubt: undefined })
   })
 }
 
@@ -199,22 +199,26 @@ async function describeMember(
 }
 
 /** A store discards a write whose chunks fail. */
-async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, endpoint: string): AsyncGenerator<Buffer> {
+async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: SnapshotMember): AsyncGenerator<Buffer> {
   try {
     yield* chunks
   } catch (cause) {
-    throw explainFailure(cause, endpoint)
+    throw explainFailure(cause, member)
   }
 }
 
 /** Adds the outcome and a remedy to a failure that another attempt may avoid. */
-function explainFailure(cause: unknown, endpoint: string): unknown {
+function explainFailure(cause: unknown, { endpoint, doubt }: Pick<SnapshotMember, 'endpoint' | 'doubt'>): unknown {
   if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) return cause
   const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
   const remedy = isTooSlow
     ? 'Run the command again with a longer --command-timeout'
     : 'Check the member and run the command again, or select another member with --endpoints'
-  const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}`
+  const rescue =
+    doubt === undefined
+      ? ''
+      : ". The member may have no quorum, which a login needs: then run 'keelsonctl snapshot save --data-dir DIR FILE' on its machine"
+  const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}${rescue}`
   return new Error(message, { cause })
 }
 
