@@ -1,4 +1,5 @@
-/** Identifies processes precisely enough to tell whether the one that created a PID file is still running. */
+/** Finds processes, and identifies them precisely enough to tell whether the one that created a PID file is still running. */
+import { existsSync, readdirSync } from 'node:fs'
 import { errorCode } from './files.ts'
 import { readIfExists } from './text-file.ts'
 
@@ -28,16 +29,32 @@ export const realProcesses: Processes = {
   },
 }
 
+/** The children of a process, their children and so on, each after its parent. Empty on a system without /proc. */
+export function listDescendants(pid: number): number[] {
+  const pids = (existsSync('/proc') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger)
+  const parents = pids.filter(isReadable).map((each) => [each, readStat(each)?.parent] as const)
+  const found = new Set([pid])
+  for (const ancestor of found) for (const [each, parent] of parents) if (parent === ancestor) found.add(each)
+  return [...found].slice(1)
+}
+
+/** Mounted with `hidepid`, /proc lists the processes of other users, but denies access to them. */
+function isReadable(pid: number): boolean {
+  return existsSync(`/proc/${pid}/stat`)
+}
+
 /**
  * Parses `pid (name) state ppid ...`, see proc(5). The name may contain spaces and parentheses, so fields are counted
  * from the last `)`.
  */
-function readStat(pid: number): { state: string; startTicks: number } | undefined {
+function readStat(pid: number): { state: string; parent: number; startTicks: number } | undefined {
   const text = readIfExists(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const [state, startTicks] = [fields[0], Number(fields[19])]
-  return state === undefined || !Number.isSafeInteger(startTicks) ? undefined : { state, startTicks }
+  return state === undefined || !Number.isSafeInteger(startTicks)
+    ? undefined
+    : { state, parent: Number(fields[1]), startTicks }
 }
 
 function readBoot(): string {

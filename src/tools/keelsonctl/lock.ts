@@ -1,15 +1,25 @@
 /** `lock`: holds a named lock until interrupted, or while a program runs. */
-import type { Session as LeaseSession, Lock } from '../../client/index.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { type Grant, runOnce, unwrap } from '../../client/exclusive.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
-import { integer } from '../../platform/command-line/flags.ts'
+import { bool, integer } from '../../platform/command-line/flags.ts'
 import { whenAborted } from '../../platform/io/clock.ts'
-import { startProgram } from './shared/child.ts'
+import { startProgram, terminateTree } from './shared/child.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
 import type { Session } from './shared/session.ts'
+
+/** What etcdctl uses for `--ttl=0`. */
+const unsetTtlSeconds = 60
+
+interface LockContext {
+  readonly session: Session
+  readonly interrupt: Interrupt
+  readonly isKeptRunning: boolean
+}
 
 export const lock = command({
   name: 'lock',
@@ -19,39 +29,60 @@ export const lock = command({
   description: `Acquires a lock, prints its key, and holds it until interrupted.
 
 If a program is given, runs it while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and exits with
-its exit code. Put '--' before a program that has flags. If the owner dies, the lock is released after --ttl seconds.`,
-  flags: { ttl: integer('seconds until the lock is released if its owner dies', 10) },
+its exit code. Put '--' before a program that has flags. If the owner dies, the lock is released after --ttl seconds.
+
+The lock is lost if its key or lease is deleted, or if no member renews the lease for --ttl seconds. The program and the processes
+that it has started then get SIGTERM, and the command exits with 1 once the program has exited.`,
+  flags: {
+    ttl: integer('seconds until the lock is released if its owner dies', 10),
+    'keep-running': bool('if the lock is lost, let the program finish, and exit with its exit code', false),
+  },
   async run({ session, flags, args }) {
     session.rejectFormats('table')
     const [name, ...program] = args
     if (name === undefined) throw badArguments('lock takes a lock name argument and an optional command to execute')
     const client = await session.client()
     using interrupt = new Interrupt()
-    await using owner = await client.session(flags.ttl > 0 ? { ttlSeconds: flags.ttl } : {})
-    await using held = await owner.mutex(name).lock({ signal: interrupt.signal })
-    if (program.length > 0) return await runLocked({ session, owner, held, interrupt }, program)
-    const response = await client.call(KvService.methods.range, getRequest(held.key, {}))
-    if (response.kvs.length === 0) throw new Failure(ExitCode.Error, 'lock lost on init')
-    await session.print(rangeReport(response, { hex: session.globals.hex }))
-    await Promise.race([whenAborted(interrupt.signal), whenAborted(owner.lost)])
-    if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'session expired', { cause: owner.lost.reason })
+    const context = { session, interrupt, isKeptRunning: flags['keep-running'] }
+    const { result, loss } = await runOnce(
+      client,
+      name,
+      (_, grant) => (program.length > 0 ? runLocked(context, grant, program) : hold(context, grant)),
+      { ttlSeconds: flags.ttl > 0 ? flags.ttl : unsetTtlSeconds, signal: interrupt.signal },
+    )
+    const code = unwrap(result)
+    if (loss !== undefined && program.length > 0 && !context.isKeptRunning) {
+      const message = `the lock was lost before ${program[0]} had finished (exit status ${code}): ${errorMessage(loss.cause)}`
+      throw new Failure(ExitCode.Error, message, { cause: loss })
+    }
+    if (code !== 0) throw new Failure(code, `exit status ${code}`)
   },
 })
 
+async function hold({ session, interrupt }: LockContext, { key, lost }: Grant): Promise<number> {
+  const response = await (await session.client()).call(KvService.methods.range, getRequest(key, {}))
+  if (response.kvs.length === 0) throw new Failure(ExitCode.Error, 'lock lost on init')
+  await session.print(rangeReport(response, { hex: session.globals.hex }))
+  await Promise.race([whenAborted(interrupt.signal), whenAborted(lost)])
+  if (lost.aborted) throw new Failure(ExitCode.Error, 'session expired', { cause: lost.reason })
+  return 0
+}
+
+/** Returns the program's exit code. */
 async function runLocked(
-  { session, owner, held, interrupt }: { session: Session; owner: LeaseSession; held: Lock; interrupt: Interrupt },
+  { session, interrupt, isKeptRunning }: LockContext,
+  { key, revision, lost }: Grant,
   [program = '', ...args]: readonly string[],
-): Promise<void> {
-  const { child, ended } = await startProgram(program, args, {
-    ...session.environment,
-    ETCD_LOCK_KEY: held.key,
-    ETCD_LOCK_REV: String(held.header.revision),
-  })
+): Promise<number> {
+  const environment = { ...session.environment, ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(revision) }
+  const { child, ended } = await startProgram(program, args, environment)
   // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
   void whenAborted(interrupt.signal).then(() => interrupt.receivedSignal === 'SIGTERM' && child.kill('SIGTERM'))
-  void whenAborted(owner.lost).then(() =>
-    session.printStderr(`the lock is lost while ${program} is still running: another client may now hold it`),
-  )
-  const code = await ended
-  if (code !== 0) throw new Failure(code, `exit status ${code}`)
+  const isLost = await Promise.race([ended.then(() => false), whenAborted(lost).then(() => true)])
+  if (!isLost) return ended
+  const outcome = isKeptRunning ? 'another client may now hold it' : 'sending it SIGTERM'
+  const denied = isKeptRunning ? [] : terminateTree(child)
+  session.printStderr(`the lock is lost while ${program} is still running: ${outcome}`)
+  if (denied.length > 0) session.printStderr(`not permitted to signal these of its processes: ${denied.join(', ')}`)
+  return ended
 }

@@ -1,6 +1,8 @@
 /** Runs child processes on behalf of a command. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
+import { errorCode } from '../../../platform/io/files.ts'
+import { listDescendants } from '../../../platform/io/processes.ts'
 
 /** The exit code for a process killed by a signal. Go's `ExitStatus` returns -1, which a shell sees as 255. */
 const signalled = 255
@@ -23,4 +25,24 @@ export async function startProgram(
     })
   })
   return { child, ended }
+}
+
+/**
+ * Sends SIGTERM to a program and to the processes below it, because a shell script passes no signal on to its current command. A process
+ * group of its own would take the terminal, and so Ctrl-C, away from the program. The parents come first, so that a shell does not start
+ * its next command.
+ * @returns the processes that this user may not signal
+ */
+export function terminateTree({ pid, exitCode, signalCode }: ChildProcess): number[] {
+  // The PID of a program that has exited may belong to another process.
+  if (pid === undefined || exitCode !== null || signalCode !== null) return []
+  const denied: number[] = []
+  for (const each of [pid, ...listDescendants(pid)]) {
+    try {
+      process.kill(each, 'SIGTERM')
+    } catch (error) {
+      if (errorCode(error) !== 'ESRCH') denied.push(each)
+    }
+  }
+  return denied
 }

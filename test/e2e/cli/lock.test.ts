@@ -1,0 +1,99 @@
+/** What `keelsonctl lock -- PROGRAM` does when it loses its lock, and which faults do not count as a loss. */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { after, before, type TestContext, test } from 'node:test'
+import { Client } from '../../../src/client/index.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import { withDeadline } from '../../support/deadline.ts'
+import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
+import { minimalEnv } from '../../support/minimal-env.ts'
+import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
+
+let single: TestCluster
+let client: Client
+before(async () => {
+  single = await TestCluster.create({ members: 1 })
+  await single.startAll()
+  client = new Client({ endpoints: single.endpoints, dialTimeoutMs: 60_000 })
+})
+after(async () => {
+  await client.close()
+  await single[Symbol.asyncDispose]()
+})
+
+/** A script whose current command is a process of its own. It exits with 0 once that process, whose PID it prints, gets SIGUSR1. */
+const script = `sh -c 'trap "exit 0" USR1; echo $ETCD_LOCK_KEY $$; while :; do sleep 0.1; done'; echo finished`
+
+async function runScript(t: TestContext, { endpoints }: TestCluster, ...flags: string[]) {
+  const args = [`--endpoints=${endpoints}`, '--dial-timeout=60s', 'lock', ...flags, t.name, '--', 'sh', '-c', script]
+  const child = spawn(process.execPath, [keelsonctlProgram, ...args], { env: minimalEnv, detached: true })
+  let isRunning = true
+  t.after(() => isRunning && process.kill(-Number(child.pid), 'SIGKILL'))
+  let stderr = ''
+  child.stderr.on('data', (chunk) => (stderr += chunk))
+  const [line] = await once(createInterface({ input: child.stdout }), 'line')
+  const [, key = '', pid] = /^(.*) (\d+)$/.exec(line) ?? []
+  // The output closes only when every process of the script has exited.
+  const closed = Promise.all([once(child, 'close'), text(child.stdout)]).then(([[status], stdout]) => {
+    isRunning = false
+    return { status, stdout, stderr }
+  })
+  return {
+    key,
+    stderr: () => stderr,
+    finish: () => process.kill(Number(pid), 'SIGUSR1'),
+    ended: () => withDeadline('the command and its script exit', closed),
+  }
+}
+
+const revoke = (key: string) => client.leases.revoke(BigInt(`0x${key.split('/').at(-1)}`))
+
+for (const [name, lose] of Object.entries({
+  'lease is revoked': revoke,
+  'key is deleted': (key: string) => client.kv.delete(key),
+}))
+  test(`a script and its current command are stopped when the ${name}`, async (t) => {
+    // No renewal is due before the test times out.
+    const run = await runScript(t, single, '--ttl=3600')
+    await lose(run.key)
+    const { status, stdout, stderr } = await run.ended()
+    assert.deepEqual([status, stdout], [1, ''])
+    assert.match(
+      stderr,
+      /sending it SIGTERM\nError: the lock was lost before sh had finished \(exit status 255\): the key .* was deleted/,
+    )
+  })
+
+test('with --keep-running, the script finishes without its lock', async (t) => {
+  const run = await runScript(t, single, '--keep-running')
+  await revoke(run.key)
+  await eventually('the loss is reported', () => run.stderr().includes('another client may now hold it'))
+  run.finish()
+  const { status, stdout } = await run.ended()
+  assert.deepEqual([status, stdout], [0, 'finished\n'])
+})
+
+test('a script is stopped when no member renews its lease', { skip: fullFormOnly }, async (t) => {
+  const run = await runScript(t, single, '--ttl=5')
+  single.member(0).pause()
+  t.after(() => single.member(0).resume())
+  const { status, stdout } = await run.ended()
+  assert.deepEqual([status, stdout], [1, ''])
+})
+
+test('a killed leader and a rolling restart do not stop a script', { skip: fullFormOnly }, async (t) => {
+  await using cluster = await TestCluster.create()
+  await cluster.startAll()
+  const run = await runScript(t, cluster)
+  for (const member of [await cluster.leader(), ...cluster.members, ...cluster.members]) {
+    await ((await cluster.leader()) === member ? member.kill() : member.stop())
+    await cluster.leader()
+    await member.start()
+  }
+  run.finish()
+  assert.deepEqual(await run.ended(), { status: 0, stdout: 'finished\n', stderr: '' })
+})
