@@ -54,7 +54,8 @@ function assessPhase(status: ReplicaStatus): Finding | undefined {
     return report(
       'critical',
       `the replica diverged from its source at revision ${status.revision}: ${status.stopReason}`,
-      "if the source's data is right, move the clients back to it and rebuild the replica; if the source was wiped, stop it and run keelsonctl replica promote --source-lost",
+      "if the source's data is right, move the clients back to it and rebuild the replica; if the source was wiped, stop it and run keelsonctl replica promote --source-lost. " +
+        'After a restore or a quorum recovery there, the replica may have writes that the source has lost: see docs/runbooks.md#replica-diverged',
     )
   }
   if (status.phase === ReplicaPhase.FENCING || status.phase === ReplicaPhase.DEMOTING) {

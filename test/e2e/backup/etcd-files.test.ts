@@ -107,7 +107,7 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
     await etcd.stop()
   }
   const [ours, theirs] = [join(folder.path, 'ours'), join(folder.path, 'theirs')]
-  await keelsonctl('snapshot', 'restore', file, '--data-dir', ours)
+  await keelsonctl('snapshot', 'restore', file, '--data-dir', ours, '--bump-revision=0')
   await etcdutl('snapshot', 'restore', file, '--data-dir', theirs)
   for (const dataDir of [ours, theirs, join(folder.path, 'etcd')]) {
     // The second start finds Keelson's data next to etcd's.

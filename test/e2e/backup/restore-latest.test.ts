@@ -299,7 +299,7 @@ test('a revision that two histories have is refused with the choices, unless a c
     await first.save(from)
     await putAndArchive(first, 5)
   }
-  await snapshot('restore', from, `--data-dir=${disk}`, '--initial-cluster-token=reused')
+  await snapshot('restore', from, `--data-dir=${disk}`, '--initial-cluster-token=reused', '--bump-revision=0')
   await using second = await install({ disk })
   await putAndArchive(second, 2)
   assert.equal(await chosenBranch(2), 'first')

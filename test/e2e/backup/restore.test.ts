@@ -7,9 +7,10 @@ import { test } from 'node:test'
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
-import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
+import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { restoreFlags } from '../../support/restore.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -19,18 +20,7 @@ async function succeed(args: readonly string[]): Promise<string> {
   return ran.stdout
 }
 
-/** Restore flags that match the member's startup flags. */
-function restoreFlags(cluster: TestCluster, member: ClusterMember): string[] {
-  return [
-    `--name=${member.name}`,
-    `--data-dir=${member.dataDir}`,
-    `--initial-cluster=${cluster.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',')}`,
-    `--initial-advertise-peer-urls=${member.peerUrl}`,
-    '--initial-cluster-token=after-the-fire',
-  ]
-}
-
-test('a snapshot of one member restores to a new cluster of three, or of one', async () => {
+test('a snapshot of one member restores with its history to a new cluster of three, or of one', async () => {
   await using folder = await temporaryDirectory()
   const file = join(folder.path, 'state.snap')
   let hash = 0
@@ -68,7 +58,9 @@ test('a snapshot of one member restores to a new cluster of three, or of one', a
   for (const size of [3, 1]) {
     await using cluster = await TestCluster.create({ members: size, args: ['--auto-disarm-nospace=false'] })
     await Promise.all(
-      cluster.members.map((member) => succeed(['snapshot', 'restore', file, ...restoreFlags(cluster, member)])),
+      cluster.members.map((member) =>
+        succeed(['snapshot', 'restore', file, '--bump-revision=0', ...restoreFlags(cluster, member)]),
+      ),
     )
     await cluster.startAll()
     const { client } = cluster.member(size - 1)
@@ -163,6 +155,6 @@ test("snapshot restore: follows etcdutl's rules and messages", async () => {
   assert.equal(ran.stdout, '')
   assert.match(
     ran.stderr,
-    /^restored snapshot .*state\.snap to default\.etcd: \d+ rows, revision 2, member [0-9a-f]+ of/,
+    /^restored snapshot .*state\.snap to default\.etcd: \d+ rows, revision 1000000002, member [0-9a-f]+ of/,
   )
 })

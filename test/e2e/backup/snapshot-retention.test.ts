@@ -88,7 +88,7 @@ for (const [name, expected] of [
 ] as const) {
   test(`a cluster that was ${name} supersedes nothing, also once it has caught up and compacted`, async () => {
     const dataDir = join(folder, name)
-    if (name === 'restored') await snapshot('restore', early, `--data-dir=${dataDir}`)
+    if (name === 'restored') await snapshot('restore', early, `--data-dir=${dataDir}`, '--bump-revision=0')
     const steps = 'seed=1 counter=1 -seed -counter a=1 a=2 idle compact'
     const outcome = await withCluster(
       dataDir,

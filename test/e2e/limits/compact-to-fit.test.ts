@@ -251,7 +251,7 @@ test('if-new stays active through a forced new cluster and a restore, which says
   await member.start(['--force-new-cluster'])
   await rewrite([member.client], smallLoad, 100)
   await keelsonctl('snapshot', 'save', snapshot, `--endpoints=${member.endpoint}`)
-  const { cluster: started, output } = await restore(snapshot)
+  const { cluster: started, output } = await restore(snapshot, '--bump-revision=0')
   await using restored = started
   assert.match(output, /if-new stays active.*--compact-to-fit=never/)
   await rewrite(clientsOf(restored), smallLoad, 100)
@@ -267,7 +267,8 @@ test('a member without the flag does not turn if-new off for a restore, until it
   const readNote = async (name: string): Promise<string> => {
     await joiner.client.put('key', 'value')
     await keelsonctl('snapshot', 'save', join(directory, `${name}.db`), `--endpoints=${joiner.endpoint}`)
-    return keelsonctl('snapshot', 'restore', join(directory, `${name}.db`), `--data-dir=${join(directory, name)}`)
+    const target = [`--data-dir=${join(directory, name)}`, '--bump-revision=0']
+    return keelsonctl('snapshot', 'restore', join(directory, `${name}.db`), ...target)
   }
   assert.match(await readNote('both'), /if-new stays active/)
   const id = (await founder.status()).header?.memberId ?? assert.fail()

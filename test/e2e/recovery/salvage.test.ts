@@ -67,7 +67,7 @@ test("a region's log supplies the entries that the state and the ordinary log la
   const wal = join(member.dataDir, 'member/wal')
   for (const name of await readdir(wal)) if (name.endsWith('.wal')) await truncate(join(wal, name))
   const output = await ctl('snapshot', 'restore', join(member.dataDir, 'member/state'), '--data-dir', testDirectory(t))
-  assert.match(output, /restored snapshot .* revision 4,/)
+  assert.match(output, /restored snapshot .* revision 1000000004,/)
 })
 
 test('a member that restarts without a quorum serves only status, members and snapshots, with permissions', async (t) => {

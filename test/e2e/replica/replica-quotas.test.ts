@@ -65,7 +65,8 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
     for (const key of ['a/3', 'a/4']) await client.put(key, '')
     await client.quotas.set('a/', { bytes: 1 })
     await client.put('a/1', 'larger')
-    assert.equal((await runKeelsonctl(['snapshot', 'restore', snapshot, '--data-dir', dataDir])).status, 0)
+    const restore = ['snapshot', 'restore', snapshot, '--data-dir', dataDir, '--bump-revision=0']
+    assert.equal((await runKeelsonctl(restore)).status, 0)
     await using target = await KeelsonProcess.start({ dataDir, args: fast })
     await using atTarget = connect(target.endpoint)
     await eventually('the feed starts', () => calls.feed([`http://${target.endpoint}`]))

@@ -80,7 +80,7 @@ for (const transport of ['plain HTTP', 'TLS']) {
       await using restored = await TestCluster.create({ members: 1, tls })
       const member = restored.member(0)
       const identity = [`--name=${member.name}`, `--initial-advertise-peer-urls=${member.peerUrl}`, ...member.args]
-      await keelsonctl('snapshot', 'restore', backup, `--data-dir=${member.dataDir}`, ...identity)
+      await keelsonctl('snapshot', 'restore', backup, `--data-dir=${member.dataDir}`, '--bump-revision=0', ...identity)
       await member.start()
       await using restoredClient = await connect(member, tls)
       await assertSameState(client, restoredClient)

@@ -134,7 +134,7 @@ test(
     await deleteApp(member.client, 2)
     const options = { cwd: testDirectory(t) }
     await runKeelsonctl(['snapshot', 'save', 'old.db', `--endpoints=${member.endpoint}`], options)
-    const { stderr } = await runKeelsonctl(['snapshot', 'restore', 'old.db'], options)
+    const { stderr } = await runKeelsonctl(['snapshot', 'restore', 'old.db', '--bump-revision=0'], options)
     assert.match(stderr, /does not record whether.*if-new applies.*--compact-to-fit=never/)
     await restart(member, undefined, '--force-new-cluster')
     await restart(member, undefined, '--compact-to-fit=if-new')

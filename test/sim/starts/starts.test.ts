@@ -1,6 +1,7 @@
 /** Kills a starting member, or cuts its power, at every disk modification, and checks the next start. */
 
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { newMessage } from '../../../src/consensus/raft/message.ts'
@@ -18,6 +19,7 @@ import { decodeConfState } from '../../../src/state/cluster/conf-state-record.ts
 import { bootstrapMembers } from '../../../src/state/cluster/membership.ts'
 import { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
 import type { BackupState } from '../../../src/state/etcd-database/open-snapshot.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { openEngine } from '../../../src/storage/engine/open.ts'
 import { moveEtcdLogAside } from '../../../src/storage/etcd-files/etcd-wal.ts'
@@ -216,6 +218,7 @@ test('a received snapshot is installed together with its log, or not at all', as
         )
       })
       assert.deepEqual(await files.list(`${dataDir}/member`), [
+        `before-skip.${want.length + 1}.snap`,
         'compared.json',
         'force-new-cluster.done',
         'known.none.none',
@@ -244,7 +247,7 @@ for (const { name, again } of [
   { name: 'with the flag', again: true },
   { name: 'without the flag', again: false },
 ]) {
-  test(`an interrupted --force-new-cluster keeps all data when restarted ${name}`, {
+  test(`an interrupted --force-new-cluster keeps all data, and skips revisions once, when restarted ${name}`, {
     skip: !again && fullFormOnly,
   }, async (t) => {
     const keys = ['a', 'b', 'c', 'd']
@@ -263,11 +266,47 @@ for (const { name, again } of [
             await keysOf(alone),
             keys.map((key, i) => `${key}=v@${i + 2}`),
           )
+          await assertSkippedOnce(files, alone, keys.length + 1)
         })
       },
     })
   })
 }
+
+/** Checks the revision, the origin and the kept history of a member that was forced at `revision`. */
+async function assertSkippedOnce(files: Files, host: Host, revision: number): Promise<void> {
+  assert.equal(host.revision, revision + defaultRevisionBump)
+  const { predecessors } = host.member.machine.membership.origin
+  assert.deepEqual(
+    predecessors.map((each) => [each.revision, each.timeMs]),
+    [[revision, 0]],
+  )
+  const name = `before-skip.${revision}.snap`
+  const kept = (await files.list(`${dataDir}/member`)).filter((each) => each.startsWith('before-skip'))
+  assert.deepEqual(kept, [name])
+  const path = `${dataDir}/member/${name}`
+  const bytes = await files.readFile(path)
+  assert.deepEqual(hash('sha256', bytes.subarray(0, -32), 'buffer'), bytes.subarray(-32))
+  await using history = await EtcdDatabase.open(files, path, { bytes: bytes.length - 32 })
+  assert.deepEqual([history.compactRevision, await history.revision()], [0, revision])
+}
+
+test('--force-new-cluster compacts nothing if the history does not fit the disk, and the next start continues', async () => {
+  const disk = new SimulatedDisk(1)
+  await memberOfTwo(disk, ['a', 'b'])
+  disk.onOperation = (name, path) => {
+    if (name === 'write' && path.endsWith('.snap.part')) disk.capacityBytes = disk.usedBytes + 100
+  }
+  const files = disk.start()
+  await assert.rejects(
+    openMemberOnDisk(files, { config: { forceNewCluster: true } }),
+    /cannot save the history.*ENOSPC.*snapshot save --data-dir \/data .* ln -s \/PATH\/FILE \/data\/member\/before-skip.3.snap/,
+  )
+  assert.ok(!(await files.list(`${dataDir}/member`)).some((name) => name.startsWith('before-skip')))
+  disk.onOperation = undefined
+  disk.capacityBytes = Number.POSITIVE_INFINITY
+  await withDrainedMember(files, {}, (host) => assertSkippedOnce(files, host, 3))
+})
 
 test('an interrupted restore with a separate WAL directory starts over, and no member starts on a partial one', {
   skip: fullFormOnly,

@@ -27,6 +27,8 @@ function hashQuotas(quotas: Quotas, usage: UsageTracker): number {
 export class ReplicaChecker {
   /** The highest compact revision that any member has applied. */
   compactRevision = 0
+  /** The revisions to which a recovery has skipped. They have no events. */
+  readonly skippedTo = new Set<number>()
   readonly #runLog: RunLog
   /** Keyed by log index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
@@ -42,6 +44,8 @@ export class ReplicaChecker {
     if (member === undefined) return
     const { appliedIndex, store, leases, auth, confState, membership, quotas } = member.machine
     this.compactRevision = Math.max(this.compactRevision, store.compactRevision)
+    const { startRevision, sourceRevision } = membership.origin
+    if (startRevision > sourceRevision) this.skippedTo.add(startRevision)
     this.#mayDowngrade ||= membership.downgrade.enabled
     this.#checkVersion(appliedIndex, membership.protocolLevel)
     const state = [

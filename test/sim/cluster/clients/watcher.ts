@@ -55,7 +55,7 @@ export class Watcher {
 
   #onCompacted(compactRevision: number): void {
     if (compactRevision <= this.revision + 1) this.#fail(`is canceled for a compaction at ${compactRevision}`)
-    this.revision = compactRevision - 1
+    this.revision = this.#client.world.replicas.skippedTo.has(compactRevision) ? compactRevision : compactRevision - 1
   }
 
   #fail(what: string): void {
