@@ -217,6 +217,7 @@ follow:
   tlsSecret: '' # keys ca.crt, tls.crt and tls.key
   clientCertificate: true # if false, tlsSecret needs only ca.crt
   authSecret: '' # keys `username` and `password`
+  allowAnonymous: false # lets clients without a certificate use the one in tlsSecret
 
 defrag:
   schedule: '' # for example, 0 3 * * 0 for Sundays at 03:00

@@ -139,6 +139,27 @@ test('values become flags', { skip }, async () => {
   }
 })
 
+test('a render without lookups never rejects a standby, which may have been promoted, and passes on the opt-out', {
+  skip,
+}, async () => {
+  const variablesOf = async (...settings: string[]) =>
+    JSON.stringify(specOf(await render('follow', 'follow.authSecret=', ...settings), 'StatefulSet'))
+  assert.doesNotMatch(await variablesOf(), /ALLOW_ANONYMOUS|--client-cert-auth/)
+  assert.match(await variablesOf('follow.allowAnonymous=true'), /"KEELSON_FOLLOW_ALLOW_ANONYMOUS","value":"true"/)
+})
+
+test('a flag for certificate authentication without TLS fails the render instead of the pods', { skip }, async () => {
+  await assert.rejects(
+    render('default', 'env.ETCD_CLIENT_CERT_AUTH=true'),
+    /requireCertificate=true.*remove the setting/,
+  )
+  await assert.rejects(
+    render('default', 'tls.peer.mode=off', 'extraFlags.peer-client-cert-auth=true'),
+    /tls\.peer\.mode/,
+  )
+  await render('default', 'extraFlags.client-cert-auth=false')
+})
+
 test('the credentials for a feed need no follow.endpoints, and a CA needs no client certificate', {
   skip,
 }, async () => {

@@ -81,13 +81,21 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
   await shell(namespace)
   await shell(secret)
   await shell('kubectl -n keelson create secret generic login --from-literal=username=root --from-file=password')
+  const withoutTls = install.replace(/--set tls\.client\S+/, '')
+  await assert.rejects(shell(withoutTls), /requireCertificate=true.*follow\.allowAnonymous=true/)
   const notes = await shell(
     `${install.replace('https://etcd-1:2379,https://etcd-2:2379', url)} --set follow.authSecret=login,auth.existingSecret=login`,
   )
   assert.match(notes, /kubectl keelson .* replica promote/)
   assert.match(await shell(verify), /^Phase: +following$.*^Hashes: +equal/ms)
   const service = await plane.json('--namespace=keelson', 'service', 'keelson')
-  await using replica = new Client({ ...options, endpoints: `${at(service, 'spec', 'clusterIP')}:2379` })
+  const issued = await plane.json('--namespace=keelson', 'secret', 'keelson-client-tls')
+  const read = (name: string) => Buffer.from(at<string>(issued, 'data', name), 'base64')
+  await using replica = new Client({
+    ...options,
+    endpoints: `${at(service, 'spec', 'clusterIP')}:2379`,
+    tls: { cert: read('tls.crt'), key: read('tls.key'), insecureSkipVerify: true },
+  })
   assert.equal(await eventually('the base is served', () => replica.get('base')), 'yes')
   assert.ok(
     !(await shell('kubectl -n keelson logs keelson-0')).includes(credentials.password),
