@@ -1,5 +1,8 @@
 /** The options of a client and of a call. */
+
 import type { HostPort } from '../base/address.ts'
+import { splitAddresses } from '../base/address.ts'
+import { errorMessage } from '../base/error-message.ts'
 import {
   checkArgument,
   checkOptions,
@@ -127,9 +130,17 @@ export function checkClientOptions(options: ClientOptions): void {
   checkPassword(credentials.password)
 }
 
+function splitEndpoints(list: string): string[] {
+  try {
+    return splitAddresses(list).map((each) => each.trim())
+  } catch (cause) {
+    throw new TypeError(`invalid endpoint: ${errorMessage(cause)}`, { cause })
+  }
+}
+
 /** @throws TypeError unless `given` is a string or a non-empty list of valid endpoints */
 export function parseEndpointList(given: unknown, tls: TlsOptions | undefined): string[] {
-  const endpoints: unknown = typeof given === 'string' ? given.split(',').map((each) => each.trim()) : given
+  const endpoints: unknown = typeof given === 'string' ? splitEndpoints(given) : given
   if (!Array.isArray(endpoints))
     throw new TypeError(`endpoints must be a list of strings, got ${describeArgument(given)}`)
   for (const endpoint of endpoints) checkArgument('an endpoint', endpoint, must.string)

@@ -6,6 +6,7 @@
  */
 
 import { errorMessage } from '../../base/error-message.ts'
+import { redactArgument, redactSetting } from '../../base/redact.ts'
 import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { invalidConfigError } from './config-error.ts'
@@ -153,7 +154,8 @@ function parseValue(path: string, key: string, kind: FlagKind<unknown>, text: st
     const whole = normalizeScalar('int', text).replaceAll('_', '')
     return /^-?\d+$/.test(whole) ? Number(whole) * kind.fileUnitMs : kind.parse(text)
   } catch (cause) {
-    throw invalidConfigError(`invalid value ${JSON.stringify(text)} for ${key} in ${path}: ${errorMessage(cause)}`, {
+    const shown = JSON.stringify(redactSetting(key, text))
+    throw invalidConfigError(`invalid value ${shown} for ${key} in ${path}: ${errorMessage(cause)}`, {
       cause,
     })
   }
@@ -170,7 +172,9 @@ function normalizeScalar(typeName: string, text: string): string {
   return isWhole && !/^[+-]?0\d/.test(text) ? String(Number(text)) : text
 }
 
-function unknownKey(path: string, key: string): DeferredLogLine {
+/** Without a space after its colon, a key includes its value. */
+function unknownKey(path: string, written: string): DeferredLogLine {
+  const key = redactArgument(written)
   const near = suggestName(key, flagsByPath.keys())
   const fields = near === undefined ? { path, key } : { path, key, nearest: near }
   return { level: 'warn', msg: 'ignoring unknown key in config file', fields }

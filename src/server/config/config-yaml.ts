@@ -4,9 +4,11 @@
  * The failsafe schema keeps every scalar as a string, so that a token `0123` or an id `1e3` does not become a number. Only `null` and `~`
  * mean "no value".
  */
+
 import { createRequire } from 'node:module'
 import type * as yaml from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
+import { redactArgument } from '../../base/redact.ts'
 import { maxDepth, PositionError, rejectZeroBytes, tooDeep, tooManyValues } from '../../operations/key-files/syntax.ts'
 import { checkYamlSize } from '../../operations/key-files/yaml-size.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
@@ -37,9 +39,14 @@ export function parseConfigYaml(path: string, content: string): ParsedYaml {
   try {
     return parse(path, text)
   } catch (cause) {
-    const reason = cause instanceof PositionError ? cause.describe(text) : errorMessage(cause)
+    const reason = cause instanceof PositionError ? cause.describe(text) : describeSyntaxError(cause)
     throw invalidConfigError(`cannot read config file ${path}: ${reason}`, { cause })
   }
+}
+
+/** The library quotes the offending text after a colon. That text may be a password that begins with `*` or `|`. */
+function describeSyntaxError(error: unknown): string {
+  return errorMessage(error).replace(/(?<=\S): .*/s, '')
 }
 
 function parse(path: string, text: string): ParsedYaml {
@@ -55,12 +62,14 @@ function parse(path: string, text: string): ParsedYaml {
     logLevel: 'error',
     // The library compares every pair of keys.
     uniqueKeys: false,
+    // A pretty error quotes the surrounding lines, which may hold a password.
+    prettyErrors: false,
   })
   const [error] = first?.errors ?? []
-  if (error !== undefined) throw error
+  if (error !== undefined) throw new PositionError(error.pos[0], describeSyntaxError(error))
   const warning = (msg: string, fields = {}): DeferredLogLine => ({ level: 'warn', msg, fields: { path, ...fields } })
   const log = [...findRepeatedKeys(first?.contents ?? null)].map((key) =>
-    warning('duplicate key in the config file; using the last value', { key }),
+    warning('duplicate key in the config file; using the last value', { key: redactArgument(key) }),
   )
   if (others.length > 0) log.push(warning('the config file has several documents; only the first one counts'))
   const locate: ParsedYaml['locate'] = (keys) => {

@@ -36,6 +36,19 @@ test('a password in an address is hidden whatever its characters', () => {
   }
 })
 
+test('an error in the config file quotes no password', () => {
+  for (const file of [
+    'follow-password: hunter2\n\tname: a',
+    'follow-password: hunter2: x',
+    'follow-password: "hunter2\nname: a',
+    ...['*', '|', '>', '@', '[', ']'].map((first) => `follow-password: ${first}hunter2`),
+    '{follow-password:hunter2}',
+    'follow: http://ann:hunter, hunter@h:1',
+    'folow-password: hunter2',
+  ])
+    assertHidden(['--config-file=f'], {}, file)
+})
+
 test('a mistyped command line or variable shows no password', () => {
   for (const argv of [
     ['--follow-user', 'root', 'hunter2'],

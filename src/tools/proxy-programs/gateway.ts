@@ -3,6 +3,7 @@
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import { everyInterface, formatHostPort, isWildcardHost, localhost } from '../../base/address.ts'
+import { redactValue } from '../../base/redact.ts'
 import { duration, text } from '../../platform/command-line/flags.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { normalizePem } from '../../platform/tls/pem.ts'
@@ -22,7 +23,11 @@ export const gateway = proxyCommand({
   },
   async start(flags, logger) {
     const listenAddress = flags['listen-addr']
-    const listen = parseHostPort(listenAddress, everyInterface, `failed to validate listen address: ${listenAddress}`)
+    const listen = parseHostPort(
+      listenAddress,
+      everyInterface,
+      `failed to validate listen address: ${redactValue(listenAddress)}`,
+    )
     const caFile = flags['trusted-ca-file']
     const targets = await resolveTargets(
       flags,
@@ -45,7 +50,11 @@ async function resolveTargets(flags: MemberFlags, ca: Buffer | undefined, logger
   if (flags.endpoints.length === 0) throw startupFailure('no endpoints found')
   return flags.endpoints.map((endpoint) => {
     // The gateway forwards bytes, so the scheme does not matter.
-    const { host, port } = parseHostPort(endpoint, localhost, `error parsing endpoint ${JSON.stringify(endpoint)}`)
+    const { host, port } = parseHostPort(
+      endpoint,
+      localhost,
+      `error parsing endpoint ${JSON.stringify(redactValue(endpoint))}`,
+    )
     return { host, port, priority: 0, weight: 0 }
   })
 }
