@@ -136,6 +136,7 @@ const administration = {
 const replicas = {
   SourceUnavailable: ['Maybe', 'The replica cannot reach its source, to which it forwards writes and linearizable reads', runbook('Replica behind')],
   NotPrimary: ['No', 'The cluster was demoted while the write was in flight', 'Retry'],
+  Superseded: ['No', "A standby of this cluster, or of this replica's source, was promoted, so the data may be outdated", `Use the new primary. ${runbook('CORRUPT alarm')}`],
   ReplicaDiverged: ['No', 'The replica no longer copies its source', runbook('Replica diverged')],
   SourceUsersChanged: ['No', "The replica has diverged, and cannot check logins against its source's users", runbook('Replica diverged')],
   AnonymousOnReplica: ['No', 'The replica would forward the request with its own certificate, to a source without authentication', '[Require certificates](../guides/standby.md#who-may-use-a-standby)'],

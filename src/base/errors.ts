@@ -218,6 +218,10 @@ export const errorTable = {
     code: Code.Unavailable,
     text: "keelson: the cluster that this replica follows is unavailable: see 'keelsonctl replica status' and this member's log",
   },
+  Superseded: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: a promoted standby has replaced this cluster: use the new primary, or a serializable read for the old data',
+  },
   ReplicaDiverged: {
     code: Code.FailedPrecondition,
     text: "keelson: this replica has diverged, so its own copy is outdated: use the source, and see 'keelsonctl replica status'",

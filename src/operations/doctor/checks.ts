@@ -8,6 +8,7 @@ import { formatBinarySize } from '../../base/format-size.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
+import { isSupersededAlarm } from '../../state/cluster/alarms.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import { compaction, withoutRemovableHistory } from './compaction.ts'
 import { damage, scrub } from './damage.ts'
@@ -185,6 +186,15 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
         ? 'find the largest prefix with keelsonctl weigh, delete unused keys and compact: the alarm clears by itself once a compaction leaves a tenth free. To raise the limit instead, see docs/runbooks.md#alarm-raised'
         : 'find the largest prefix with keelsonctl weigh, delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
       return { ...common, finding, advice }
+    }
+    if (isSupersededAlarm({ memberId, alarm })) {
+      const finding =
+        'CORRUPT: a promoted standby has replaced this cluster, which rejects writes, linearizable reads and lease renewals'
+      return {
+        ...common,
+        finding,
+        advice: 'move the clients to the new primary, keep the alarm, and stop this cluster',
+      }
     }
     if (view === undefined && memberId !== 0n) {
       const finding = 'CORRUPT: the alarm names no current member, so it may be the fence of a promoted replica'

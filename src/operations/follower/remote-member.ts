@@ -38,7 +38,7 @@ export interface OwnStreamCounts {
 const callTimeoutMs = 7_000
 /** A hash reads the whole database. */
 const hashTimeoutMs = 20 * 60_000
-/** An arbitrary key, for reads of which only the revision matters. */
+/** For reads of which only the revision matters. A superseded source still serves a count of this key. */
 const probeKey = '\0'
 
 /** Fewer bytes in this time may be only the responses to probes and polls. It is a rate of 4 KB/s. */
@@ -137,6 +137,11 @@ export class RemoteMember implements Disposable {
   /** A linearizable read. Afterwards this member's lease list is current too. */
   async readRevision(): Promise<number> {
     return (await this.range({ key: probeKey, countOnly: true })).header?.revision ?? 0
+  }
+
+  /** Like `readRevision`, on behalf of clients: a source that a promoted standby has superseded rejects this read. */
+  async readCurrentRevision(): Promise<number> {
+    return (await this.range({ key: probeKey + probeKey, countOnly: true })).header?.revision ?? 0
   }
 
   /**

@@ -59,6 +59,21 @@ function checkVersion(endpoint: string, version: string, logger: Logger): void {
   }
 }
 
+const etcdMembers = new WeakSet<RemoteMember>()
+
+/** etcd lacks the Replica service, and is asked only once for each connection. */
+export async function isKeelson(member: RemoteMember): Promise<boolean> {
+  if (etcdMembers.has(member)) return false
+  try {
+    await member.call(ReplicaService.methods.status, {})
+    return true
+  } catch (error) {
+    if (codeOf(error) !== Code.Unimplemented) throw error
+    etcdMembers.add(member)
+    return false
+  }
+}
+
 /**
  * Rejects a remote cluster that is itself a replica, because a fence would not stop the writes that it copies from its
  * own source.

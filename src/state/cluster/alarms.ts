@@ -8,7 +8,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { AlarmType as WireAlarm } from '../../generated/etcdserverpb/maintenance.ts'
+import { AlarmType as WireAlarm } from '../../generated/etcdserverpb/maintenance.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, WriteOp } from '../../storage/engine/engine.ts'
 import { keyWithoutPrefix, spaceKey, spaceRange } from '../../storage/engine/keyspace.ts'
@@ -19,6 +19,20 @@ export interface Alarm {
   /** Stored as given. 0 is used for corruption that cannot be attributed to a member. */
   readonly memberId: bigint
   readonly alarm: AlarmType
+}
+
+/**
+ * The alarm with which a standby tells its former source that the promotion is committed. Its member ID is `PROMOTED` in ASCII.
+ * The cluster's data may be outdated from then on, so its members confirm nothing that depends on the current state.
+ *
+ * The standby's fence cannot have that meaning, because it is raised while the promotion may still be aborted. To a member of
+ * 0.8, this is one more CORRUPT alarm, so every release applies it alike.
+ */
+export const supersededAlarm: Alarm = { memberId: 0x5052_4f4d_4f54_4544n, alarm: WireAlarm.CORRUPT }
+const supersededKey = encodeAlarmKey(supersededAlarm.memberId, supersededAlarm.alarm)
+
+export function isSupersededAlarm({ memberId, alarm }: { readonly memberId: bigint; readonly alarm: number }): boolean {
+  return memberId === supersededAlarm.memberId && alarm === supersededAlarm.alarm
 }
 
 export class Alarms {
@@ -60,6 +74,11 @@ export class Alarms {
   has(alarm: AlarmType): boolean {
     for (const active of this.#active.values()) if (active.alarm === alarm) return true
     return false
+  }
+
+  /** True if `supersededAlarm` is raised. */
+  get isSuperseded(): boolean {
+    return this.#active.has(supersededKey)
   }
 
   /** Returns the writes since the last call, to be stored in the same batch as the applied index. */

@@ -22,7 +22,7 @@ import {
   spaceKey,
   spaceRange,
 } from '../../storage/engine/keyspace.ts'
-import { Alarms } from '../cluster/alarms.ts'
+import { Alarms, isSupersededAlarm } from '../cluster/alarms.ts'
 import { decodeConfState } from '../cluster/conf-state-record.ts'
 import { Membership } from '../cluster/membership.ts'
 import { ifAssigned } from '../cluster/origin.ts'
@@ -93,8 +93,10 @@ export async function smallBuckets(
   const parts = handleEachKind<Readonly<Record<string, readonly Row[]>>>({
     keys: 'the caller streams them',
     alarms: {
+      // A cluster that is restored in order to look at the old data must serve reads. The fence still stops its writes.
       alarm: alarms
         .list()
+        .filter((each) => !isSupersededAlarm(each))
         .map(({ memberId, alarm }) => ({ key: AlarmMember.encode({ memberId, alarm }), value: emptyValue })),
     },
     auth: {

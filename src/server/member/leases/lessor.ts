@@ -46,6 +46,8 @@ export interface LessorOptions {
   readonly appliesEarlierTerm: () => boolean
   readonly onExpired: () => void
   readonly source?: LeaseSource | undefined
+  /** True once a promoted standby owns the leases, and would never learn of a renewal here. */
+  readonly isSuperseded?: (() => boolean) | undefined
   readonly tracer?: Pick<Tracer, 'start'> | undefined
 }
 
@@ -176,7 +178,7 @@ export class Lessor {
   /**
    * Returns the renewed TTL in seconds, or 0 if the lease does not exist. For an expired lease, waits until it is
    * revoked.
-   * @throws RequestError `NoLeader` if this member is not the primary
+   * @throws RequestError `NoLeader` if this member is not the primary; `Superseded`
    */
   async renew(id: bigint): Promise<number> {
     const { clock, leases, appliesEarlierTerm } = this.#options
@@ -184,6 +186,7 @@ export class Lessor {
     for (let confirmed = false; ; ) {
       const source = this.#options.source?.()
       if (source !== undefined) return source.renew(id)
+      if (this.#options.isSuperseded?.()) throw new RequestError('Superseded')
       if (!this.#expiry.primary) throw new RequestError('NoLeader')
       const proposed = this.#checkpointing.get(id)
       if (proposed !== undefined || (leases.get(id)?.remainingTtlSeconds ?? 0) > 0) {

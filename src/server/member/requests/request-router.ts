@@ -1,3 +1,4 @@
+import { RequestError } from '../../../base/errors.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
@@ -66,9 +67,10 @@ export class RequestRouter {
     const { machine, consensus, condition } = this.#options
     // Check the replica phase after the read index, because until then this member may not know of a demotion.
     consensus.linearize((error) => {
-      const needsSource = scope === 'keys' && isCopying(machine.membership.replica)
+      const needsSource = scope !== 'cluster' && isCopying(machine.membership.replica)
       const denial = error ?? condition.check('serves')
       if (denial !== undefined) finish(denial, undefined)
+      else if (scope === 'keys' && machine.alarms.isSuperseded) finish(new RequestError('Superseded'), undefined)
       else if (needsSource && this.#replica !== undefined) this.#finishWith(this.#replica.catchUpWithSource(), finish)
       else finish(undefined, undefined)
     }, options)

@@ -9,6 +9,9 @@
  *  2. No two attempts share an ID, so a delayed request to lift one fence cannot lift a later one.
  *
  * The cluster ID cannot replace the random part, because replicas that were created with the same flags share it.
+ *
+ * A fenced source still confirms reads, which the promotion needs and which stay correct if it is aborted. Once the promotion is
+ * committed, a Keelson source also gets `supersededAlarm`, which ends that. No replica ever lifts that alarm.
  */
 
 import { hexId } from '../../../base/bytes.ts'
@@ -18,8 +21,10 @@ import { isFence } from '../../../operations/follower/fence.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
+import { isSupersededAlarm, supersededAlarm } from '../../../state/cluster/alarms.ts'
 import { isCopying, isGuardingFormerSource } from '../../../state/cluster/replica-state.ts'
 import type { Member } from '../../member/member.ts'
+import { isKeelson } from '../check-remote.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
@@ -93,15 +98,7 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
   for (;;) {
     const source = await remote.member()
     const { fenceId, promotedRevision } = local.state
-    // The fence of an aborted attempt does not count, because a delayed request may still lift it.
-    const alarms = await source.listAlarms()
-    if (!alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)) {
-      // Refresh the state first: a deposed leader may not know that the source should no longer be fenced.
-      await local.linearize()
-      signal.throwIfAborted()
-      if (isGuardingFormerSource(local.state)) await source.setFence(fenceId, true)
-      logger.warn('the former source had no fence; raised it', { endpoint: source.endpoint })
-    }
+    await raiseMissingAlarms(context, source, signal)
     if (local.state.isSourceLost) await recordFence(context, source, fenceId)
     const revision = await source.readRevision()
     if (revision > Math.max(promotedRevision, progress.remoteRevision)) {
@@ -114,6 +111,28 @@ export async function guardFence(context: LeaderContext, signal: AbortSignal): P
     context.onHealthy()
     await local.sleep(remotePollIntervalMs, signal)
   }
+}
+
+/** Raises the fence and `supersededAlarm` at the former source, unless it has them. */
+export async function raiseMissingAlarms(
+  { local, logger }: LeaderContext,
+  source: RemoteMember,
+  signal: AbortSignal,
+): Promise<void> {
+  async function raise(memberId: bigint): Promise<void> {
+    // Refresh the state first: a deposed leader may not know that the source should no longer be fenced.
+    await local.linearize()
+    signal.throwIfAborted()
+    if (isGuardingFormerSource(local.state)) await source.setFence(memberId, true)
+  }
+  const { fenceId } = local.state
+  // The fence of an aborted attempt does not count, because a delayed request may still lift it.
+  const alarms = await source.listAlarms()
+  if (!alarms.some(({ alarm, memberId }) => alarm === AlarmType.CORRUPT && memberId === fenceId)) {
+    await raise(fenceId)
+    logger.warn('the former source had no fence; raised it', { endpoint: source.endpoint })
+  }
+  if (!alarms.some(isSupersededAlarm) && (await isKeelson(source))) await raise(supersededAlarm.memberId)
 }
 
 /** Records that a lost source has returned and is fenced, so that `forget` needs no `--force`. */

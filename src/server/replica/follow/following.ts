@@ -192,7 +192,7 @@ export class Following {
     const { watchStreams, keepAliveStreams, ranges, errors } = clients
     if (hasClients(clients)) {
       throw new ReplicaError(
-        `the source still has clients (watch streams: ${watchStreams}, keep-alive streams: ${keepAliveStreams}, range requests in one second: ${ranges}). They would read old data after the promotion: move them to this cluster, or pass --ignore-clients`,
+        `the source still has clients (watch streams: ${watchStreams}, keep-alive streams: ${keepAliveStreams}, range requests in one second: ${ranges}). They would fail or read old data after the promotion: move them to this cluster, or pass --ignore-clients`,
       )
     }
     if (errors.length === 0) return

@@ -1,7 +1,7 @@
 /**
  * Counts the source's other clients from the gRPC metrics of its members.
  *
- * The fence stops only writes. A client that stays at a fenced source reads old data, receives no more events, and
+ * At etcd, the fence stops only writes. A client that stays there reads old data, receives no more events, and
  * believes that it still holds its locks. Clients therefore have to move before the promotion.
  */
 import { errorMessage } from '../../../base/error-message.ts'

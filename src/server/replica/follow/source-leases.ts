@@ -2,7 +2,7 @@
  * Renews leases at the source. Followers forward renewals to their leader as usual, so the source sees one keep-alive
  * stream.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { hasReason, RequestError } from '../../../base/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
@@ -23,17 +23,21 @@ export class SourceLeases {
   }
 
   /**
-   * A fenced source still renews leases, but a promoted cluster never learns of those renewals. A deposed leader that
-   * missed the promotion could therefore acknowledge a renewal that has no effect. To prevent this, the source's
-   * response is returned only after a ReadIndex confirms that this cluster still follows the source. Any promotion then
-   * comes after the renewal, and restarts the lease with its full TTL.
+   * A fenced source renews leases until it is told of the promotion, and etcd always does, but a promoted cluster never learns
+   * of those renewals. A deposed leader that missed the promotion could therefore acknowledge a renewal that has no effect.
+   * To prevent this, the source's response is returned only after a ReadIndex confirms that this cluster still follows the
+   * source. Any promotion then comes after the renewal, and restarts the lease with its full TTL.
    */
   async renew(id: bigint): Promise<number> {
     const local = this.#local
     const { state } = local
-    const ttlSeconds = await this.#callSource((member) => member.renew(id))
+    const ttlSeconds = await this.#callSource((member) => member.renew(id)).catch((error: unknown) => {
+      // The new primary may be this cluster.
+      if (!hasReason(error, 'Superseded')) throw error
+    })
     await local.linearize()
     if (!followsSameSource(state, local.state)) throw new RequestError('LeaderChanged')
+    if (ttlSeconds === undefined) throw new RequestError('Superseded')
     return ttlSeconds
   }
 

@@ -4,6 +4,7 @@
  * wait and share the next request.
  */
 
+import { hasReason } from '../../../base/errors.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'
@@ -39,10 +40,15 @@ export class SourceReads {
     const ownRevision = local.revision
     const request = local.whileState(
       isCopying,
-      readFromSource(local, this.#remote, (member) => member.readRevision()),
+      readFromSource(local, this.#remote, (member) => member.readCurrentRevision()),
     )
     this.#requestInFlight = Promise.allSettled([request])
-    const revision = await request
+    const revision = await request.catch(async (error: unknown) => {
+      if (!hasReason(error, 'Superseded')) throw error
+      // The new primary may be this cluster, whose promotion this member has not applied yet.
+      await local.linearize()
+      if (isCopying(local.state)) throw error
+    })
     if (revision === undefined) return
     // If the source's revision is below `ownRevision`, the source was restored from a backup, so the copy must not serve the
     // read. The read then waits until the leader detects this and stops copying, or until its deadline.

@@ -62,7 +62,8 @@ const promote = command({
 fences the source with a CORRUPT alarm, copies the last revisions, and accepts writes here. Writes wait during the
 switch. If the switch fails, the fence is lifted and the cluster keeps following.
 
-Move all clients first: a fenced source rejects writes, but still serves outdated reads and renews leases.
+Move all clients first. After the promotion, a Keelson source also rejects linearizable reads, comparisons and lease
+renewals. etcd rejects only writes, and still serves outdated reads and renews leases.
 
 --source-lost promotes without a fence after a disaster, and is rejected while the source has a quorum. Writes that
 were not copied are lost. The revision rises by one billion, so watchers relist.
