@@ -48,7 +48,7 @@ export function redactValue(value: string): string {
  * @param name a flag, an environment variable or a key of the config file
  */
 export function redactSetting(name: string, value: string): string {
-  if (value !== '' && /passw|discovery.token/i.test(name)) return redacted
+  if (value !== '' && /pas+w|discovery.token/i.test(name)) return redacted
   return isUserSetting(name) ? value.replace(/:.*/s, `:${redacted}`) : redactValue(value)
 }
 
@@ -76,7 +76,7 @@ export function redactArguments(words: readonly string[]): string[] {
 export function redactStrayWord(words: readonly string[], index: number): string {
   const isLogin = (word: string): boolean => {
     const [name = ''] = /^-[\w-]+/.exec(word) ?? []
-    return /passw/i.test(name) || isUserSetting(name)
+    return /pas+w/i.test(name) || isUserSetting(name)
   }
   const flag = words.slice(0, index).findLast((word) => word.startsWith('-'))
   return flag !== undefined && isLogin(flag) ? redacted : redactArgument(words[index] ?? '')

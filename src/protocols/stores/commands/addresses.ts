@@ -10,6 +10,7 @@ import {
   isWildcardHost,
   localhost,
   parseTcpAddress,
+  splitAddresses,
 } from '../../../base/address.ts'
 import { redactValue } from '../../../base/redact.ts'
 import { StoreUsageError } from './store-command.ts'
@@ -29,6 +30,17 @@ export function parseAddressFlag(text: string, flag: string): HostPort {
   if (address.scheme === 'https')
     throw new StoreUsageError(`${invalid}: want HOST:PORT; for TLS use keelson's own flags`)
   return { host: address.host, port: address.port }
+}
+
+/** @throws StoreUsageError naming the flag, if the list contains a login */
+export function splitAddressFlag(list: string, flag: string): string[] {
+  try {
+    return splitAddresses(list)
+  } catch (cause) {
+    throw new StoreUsageError(`invalid value ${JSON.stringify(redactValue(list))} for -${flag}: want HOST:PORT`, {
+      cause,
+    })
+  }
 }
 
 export function toHttpUrl(address: HostPort): string {

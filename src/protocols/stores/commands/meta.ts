@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { completeUrl, localhost } from '../../../base/address.ts'
-import { parseAddressFlag, toAdvertiseUrl, toListenUrl } from './addresses.ts'
+import { parseAddressFlag, splitAddressFlag, toAdvertiseUrl, toListenUrl } from './addresses.ts'
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
@@ -28,7 +28,7 @@ export const meta: StoreCommand<typeof flags> = {
   argument: '',
   flags,
   async translate({ values }) {
-    const peers = values.cluster.split(',').map(parsePeer)
+    const peers = splitAddressFlag(values.cluster, 'cluster').map(parsePeer)
     const own = peers[Number(values.id) - 1]
     if (own === undefined) {
       throw new StoreUsageError(

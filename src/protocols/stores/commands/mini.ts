@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises'
 import { resolve } from 'node:path'
 import type { HostPort } from '../../../base/address.ts'
-import { parseAddressFlag, toAdvertiseUrl, toHttpUrl, toListenUrl } from './addresses.ts'
+import { parseAddressFlag, splitAddressFlag, toAdvertiseUrl, toHttpUrl, toListenUrl } from './addresses.ts'
 import { type StoreCommand, StoreUsageError } from './store-command.ts'
 
 const flags = {
@@ -25,7 +25,9 @@ export const mini: StoreCommand<typeof flags> = {
   async translate({ values }) {
     const clients = parseAddressFlag(values.listen, 'listen')
     const peers =
-      values.peers === '' ? [] : values.peers.split(',').map((peer) => parseAddressFlag(peer.trim(), 'peers'))
+      values.peers === ''
+        ? []
+        : splitAddressFlag(values.peers, 'peers').map((peer) => parseAddressFlag(peer.trim(), 'peers'))
     const self = peers.find(({ host }) => host === values.name)
     if (peers.length > 0 && self === undefined) {
       throw new StoreUsageError(

@@ -1,4 +1,5 @@
 /** Shared definitions for emulating other stores' command lines. */
+import { redactArgument } from '../../../base/redact.ts'
 import { scanGoFlags } from '../../../platform/command-line/go-flag-scanner.ts'
 
 export interface StoreFlag {
@@ -41,7 +42,7 @@ export function parseStoreFlags(words: readonly string[], flags: StoreFlags): Pa
   const rest = [...words]
   for (const { name, takeValue } of scanGoFlags(rest)) {
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined
-    if (flag === undefined) throw new StoreUsageError(`flag provided but not defined: -${name}`)
+    if (flag === undefined) throw new StoreUsageError(`flag provided but not defined: -${redactArgument(name)}`)
     const value = takeValue(flag.placeholder === '')
     if (value === undefined) throw new StoreUsageError(`flag needs an argument: -${name}`)
     if (flag.placeholder === '' && !/^(?:true|false|1|0)$/i.test(value)) {

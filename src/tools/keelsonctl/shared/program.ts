@@ -1,7 +1,7 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 
 import { Code } from '../../../base/errors.ts'
-import { redactText } from '../../../base/redact.ts'
+import { redactStrayWord, redactText } from '../../../base/redact.ts'
 import { RequestError } from '../../../client/index.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
@@ -158,11 +158,16 @@ export function findCommand(program: Program, words: readonly string[]): Resolve
   if (first === undefined) return { kind: 'help', text: programHelp(program) }
   const name = words[first] ?? ''
   const rest = words.filter((_, at) => at !== first)
-  const entry = findEntry(program.name, entries, name)
+  const entry = findEntry(program.name, entries, name, redactStrayWord(words, first))
   if ('run' in entry) return { kind: 'command', command: entry, words: rest }
   const second = nextWord(rest, first)
   if (second === undefined) return { kind: 'help', text: groupHelp(program, entry) }
-  const command = findEntry(`${program.name} ${entry.name}`, entry.commands, rest[second] ?? '')
+  const command = findEntry(
+    `${program.name} ${entry.name}`,
+    entry.commands,
+    rest[second] ?? '',
+    redactStrayWord(rest, second),
+  )
   return { kind: 'command', command, words: rest.filter((_, at) => at !== second) }
 }
 
@@ -203,8 +208,11 @@ const synonyms = new Map(
   }),
 )
 
-/** Finds an entry by exact name, or by unique prefix. */
-function findEntry<T extends Named>(parentName: string, entries: readonly T[], name: string): T {
+/**
+ * Finds an entry by exact name, or by unique prefix.
+ * @param shownName the name for an error. It is hidden after a login, where it may be a password
+ */
+function findEntry<T extends Named>(parentName: string, entries: readonly T[], name: string, shownName: string): T {
   const exact = entries.find((entry) => entry.name === name || (entry.aliases ?? []).includes(name))
   if (exact !== undefined) return exact
   const names = entries.map((entry) => entry.name)
@@ -221,7 +229,7 @@ function findEntry<T extends Named>(parentName: string, entries: readonly T[], n
     suggestions.length === 0 ? '' : `\n\nDid you mean this?\n${suggestions.map((each) => `\t${each}\n`).join('')}`
   throw new Failure(
     ExitCode.Error,
-    `unknown command "${name}" for "${parentName}"${hint}\nRun '${parentName} --help' for usage.`,
+    `unknown command "${near === undefined ? shownName : name}" for "${parentName}"${hint}\nRun '${parentName} --help' for usage.`,
   )
 }
 

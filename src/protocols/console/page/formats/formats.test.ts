@@ -10,7 +10,7 @@ import { decodeCbor } from './cbor.ts'
 import { describeRole, diagnose, findLag } from './diagnosis.ts'
 import { markChangedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
-import { buildJoinCommand } from './join-command.ts'
+import { buildAddCommand, buildJoinCommand } from './join-command.ts'
 import { compactJson, prettyJson } from './json.ts'
 import { buildPageUrl, parsePageUrl } from './page-url.ts'
 import { describeRevision, listTimeShortcuts } from './revision-times.ts'
@@ -246,6 +246,8 @@ test('the join command quotes its values, and listens on all interfaces if a URL
     peerUrls: 'https://db-3:2380',
     clientUrls: 'http://[::1]:2379, http://10.0.0.3:2379',
   }
+  assert.equal(buildAddCommand(member), "keelsonctl member add 'a;b' --learner --peer-urls=https://db-3:2380")
+  assert.match(buildAddCommand({ ...member, name: '-a' }), /--learner --peer-urls=\S+ -- -a$/)
   assert.deepEqual(buildJoinCommand(member, ['https://db-1:2380', 'https://db-2:2380']).split(' \\\n  '), [
     'keelson',
     "'--name=a;b'",
