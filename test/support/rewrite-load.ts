@@ -81,3 +81,23 @@ export function assertNoAlarmWasRaised({ running }: TestCluster): void {
     [],
   )
 }
+
+export const loadRange = { key: '/load/', rangeEnd: '/load0' } as const
+/** Leaves 32 MiB for the data and the requests. The election timeout raises the request timeout, for slow machines. */
+export const smallMemoryFlags = [
+  '--memory-limit-bytes=128MiB',
+  '--max-txn-ops=1000',
+  '--unsafe-no-fsync',
+  '--election-timeout=5000',
+]
+
+/**
+ * Writes 40,000 keys six times, and returns the revision after each round. Under `smallMemoryFlags`, the keys then take 4 MiB
+ * and their history 17, which is 82% of the budget. A delete of all keys needs 20.
+ */
+export async function fillReserve(client: TestClient): Promise<number[]> {
+  const load = { keys: 40_000, valueBytes: 1, keysPerWrite: 1000, writers: 1 }
+  const revisions: number[] = []
+  while (revisions.length < 6) revisions.push(await rewrite([client], load, load.keys))
+  return revisions
+}
