@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { cp, mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 import {
   alterStore,
@@ -14,11 +15,15 @@ import {
 import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { hexId } from '../../base/bytes.ts'
+import { op } from '../../client/index.ts'
+import { revisionKey } from '../../storage/engine/keyspace.ts'
 import { TestServer } from '../../testing/index.ts'
 import { segmentName } from './archive.ts'
 import { saveBase } from './base.ts'
 import { readChain } from './chain.ts'
 import { ArchiveInUse } from './chain-writer.ts'
+import { Replay } from './replay.ts'
+import { buildSnapshot } from './restore.ts'
 import { verifyArchive } from './verify.ts'
 
 describe('an archive', { concurrency: true }, () => {
@@ -55,6 +60,23 @@ describe('an archive', { concurrency: true }, () => {
       /does not cover 1970.* It covers 20.*revisions 1 to/,
     )
     await assert.rejects(fingerprintArchive(archive, { revision: 9999 }), /does not cover revision 9999/)
+  })
+
+  test('restores every change of the compact revision', async (t) => {
+    const archive = await openArchive(testDirectory(t))
+    await using server = await TestServer.start()
+    const client = server.client()
+    await using running = startArchiver(archive, server.endpoints)
+    await client.kv.put('key', 'old')
+    await running.catchUp()
+    const { header } = await client.kv.txn({ success: [op.delete('key', { rangeEnd: '\0' }), op.put('key', 'new')] })
+    await client.kv.compact(header.revision)
+    await client.kv.put('later', 'value')
+    const point = { timeMs: await running.markTime() }
+    assert.deepEqual(await fingerprintArchive(archive, point), await fingerprintCluster(client))
+    await using replay = await Replay.open(archive, point)
+    const snapshot = await buffer(buildSnapshot(replay))
+    assert.ok(snapshot.includes(revisionKey(header.revision, 0, true).subarray(1)), 'the deletion has a row')
   })
 
   test('gets a new base after a compaction that it missed, and after a change of history', async (t) => {

@@ -120,8 +120,8 @@ function sortRows(rows: Row[]): Row[] {
 }
 
 /**
- * Compaction keeps each key's last row at or below the compact revision. If that row is a tombstone below the compact
- * revision, it is dropped too.
+ * Compaction keeps every row from the compact revision on. Below it, a key keeps its last row, unless that is a tombstone or the
+ * key changes at the compact revision.
  */
 async function planCompaction(
   replay: Replay,
@@ -135,15 +135,16 @@ async function planCompaction(
   }
   for await (const rows of readHistory(replay, 'compacting (2 of 3)')) {
     for (const { key, main, sub, tombstone, row } of rows) {
-      if (main > compactRevision) count(row.length)
-      else if (tombstone && main < compactRevision) kept.delete(key)
+      if (main >= compactRevision) count(row.length)
+      if (main > compactRevision) continue
+      if (tombstone || main === compactRevision) kept.delete(key)
       else kept.set(key, { main, sub, bytes: row.length })
     }
   }
   for (const { bytes } of kept.values()) count(bytes)
   const survives = ({ key, main, sub }: HistoryRow): boolean => {
-    const last = main > compactRevision ? undefined : kept.get(key)
-    return main > compactRevision || (last?.main === main && last.sub === sub)
+    const last = main >= compactRevision ? undefined : kept.get(key)
+    return main >= compactRevision || (last?.main === main && last.sub === sub)
   }
   return { survives, size }
 }

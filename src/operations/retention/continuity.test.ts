@@ -57,6 +57,12 @@ for (const [name, older, newer, expected] of [
     history([put(5, 5)]),
     'none of its keys is left in this cluster',
   ],
+  [
+    'a change that only the newer snapshot has kept at the compact revision continues a history',
+    history([{ ...put(3, 3), sub: 1 }]),
+    history([put(3, 0), { ...put(3, 3), sub: 1 }]),
+    undefined,
+  ],
   ['an update of an untracked key continues a history', untracked, history([put(2, 2), put(5, 4)]), undefined],
   [
     'an unknown old key is a contradiction, even if some keys are untracked',

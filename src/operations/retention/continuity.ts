@@ -111,6 +111,7 @@ class Comparison {
   async matchOlderRows(): Promise<Stop | undefined> {
     this.#next = (await this.#newChanges.next()).value
     for await (const change of eachChange(this.#older)) {
+      while (this.#isExtraEvent(change)) this.#next = (await this.#newChanges.next()).value
       const next = this.#next
       const order = next === undefined ? 1 : next.main - change.main || next.sub - change.sub
       const isInBoth = next !== undefined && order === 0 && this.#isEqual(next, change)
@@ -138,7 +139,12 @@ class Comparison {
     return undefined
   }
 
-  /** A compaction keeps a key's last row, and none before it. */
+  /** If a transaction changed a key twice, release 0.8 kept only the last change in a compaction at that revision. */
+  #isExtraEvent({ main, sub }: Change): boolean {
+    return main === this.#older.compactRevision && this.#next?.main === main && this.#next.sub < sub
+  }
+
+  /** A compaction keeps a key's last row, and none of an earlier revision. */
   #mayBeCompacted({ main, keyNumber }: Change): boolean {
     return main <= this.#newer.compactRevision && this.#live.get(keyNumber)?.isInBoth !== true
   }

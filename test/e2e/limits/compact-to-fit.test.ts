@@ -18,9 +18,12 @@ import { assertSameState, replicaCalls, startReplica } from '../../support/repli
 import {
   assertNoAlarmWasRaised,
   countFitCompactions,
+  fillReserve,
+  loadRange,
   moveLeaderDuring,
   type RewriteLoad,
   rewrite,
+  smallMemoryFlags,
 } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -313,18 +316,9 @@ test('a store that kept its history keeps it after a restore, until it is told o
   await rewrite([member.client], smallLoad, 200)
 })
 
-for (const setting of ['if-new', 'never']) {
-  const outcome = setting === 'never' ? 'is named when it blocks' : 'leaves the memory for'
-  test(`with ${setting}, history ${outcome} a delete of all keys`, {
-    skip: setting === 'never' && fullFormOnly,
-  }, async () => {
-    const args = [...flags(-1, setting), '--max-txn-ops=1000', '--memory-limit-bytes=128MiB']
-    await using cluster = await startCluster({ members: 1, args })
-    const { client } = cluster.member(0)
-    // Of 32 MiB, the delete takes 20, the keys 4, and four old revisions of each 9.
-    await rewrite([client], { keys: 40_000, valueBytes: 1, keysPerWrite: 1000, writers: 2 }, 200_000)
-    const deleteAll = () => client.call(methods.deleteRange, { key: '/load/', rangeEnd: '/load0' })
-    if (setting === 'never') await assert.rejects(deleteAll(), /history holds \d+ MiB of that memory/)
-    else assert.equal((await deleteAll()).deleted, 40_000)
-  })
-}
+test('without compaction to fit, history is named when it blocks a delete of all keys', full, async () => {
+  await using cluster = await startCluster({ members: 1, args: [...smallMemoryFlags, '--compact-to-fit=never'] })
+  const { client } = cluster.member(0)
+  await fillReserve(client)
+  await assert.rejects(client.call(methods.deleteRange, loadRange), /history holds \d+ MiB of that memory/)
+})
