@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
+import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { methods, type TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
@@ -27,11 +28,11 @@ function listTwice(client: TestClient, options: { revision?: number | undefined;
 }
 
 async function enableAuth(client: TestClient): Promise<{ metadata: { token: string } }> {
-  await client.call(methods.userAdd, { name: 'root', password: 'secret' })
-  await client.call(methods.roleAdd, { name: 'root' })
-  await client.call(methods.userGrantRole, { user: 'root', role: 'root' })
-  await client.call(methods.authEnable, {})
-  const { token } = await client.call(methods.authenticate, { name: 'root', password: 'secret' })
+  await client.call(AuthService.methods.userAdd, { name: 'root', password: 'secret' })
+  await client.call(AuthService.methods.roleAdd, { name: 'root' })
+  await client.call(AuthService.methods.userGrantRole, { user: 'root', role: 'root' })
+  await client.call(AuthService.methods.authEnable, {})
+  const { token } = await client.call(AuthService.methods.authenticate, { name: 'root', password: 'secret' })
   return { metadata: { token } }
 }
 
@@ -47,7 +48,9 @@ test('recent revisions stay until a permitted request needs their memory, and th
   await assert.rejects(listTwice(client, {}), /user name is empty/)
   assert.equal(countFitCompactions(cluster), 0)
 
-  assert.equal((await client.call(methods.deleteRange, loadRange, root)).deleted, 40_000)
+  const most = { ...loadRange, rangeEnd: '/load/00003' }
+  assert.equal((await client.call(methods.deleteRange, most, root)).deleted, 30_000)
+  assert.notEqual(countFitCompactions(cluster), 0)
   assert.equal((await client.call(methods.range, { key: firstKey, revision: rounds[2] }, root)).count, 1)
 })
 

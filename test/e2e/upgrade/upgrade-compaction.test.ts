@@ -1,6 +1,7 @@
 /** Release 0.8 removes more history than this one, in two situations. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
@@ -56,7 +57,7 @@ test('the events that stay at the compact revision change no hash, next to relea
   await restart(current, release)
   await assertSameHashes()
   const stream = current.client.stream(methods.watch)
-  const reader = new StreamReader(stream)
+  const reader = new StreamReader<WatchResponse>(stream)
   stream.write({ requestUnion: { case: 'createRequest', value: { ...range, startRevision: revision } } })
   await reader.next()
   assert.equal((await reader.next()).events.length, 3)

@@ -1,8 +1,9 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
-import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
+import { HistoryHoldsMemory, rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { isCopying } from '../../../state/cluster/replica-state.ts'
 import { createKeyCounter } from '../../../state/mvcc/read/range-size.ts'
 import type { RequestOp } from '../../../state/mvcc/types/requests.ts'
 import {
@@ -133,10 +134,11 @@ export class MemoryGuard {
   checkCommand(request: CommandRequest): RequestError | undefined {
     switch (request.case) {
       case 'deleteRange':
-        return this.#checkHistory() ?? this.check(request.value, deleteHeapBytes)
+        return this.#checkHistory() ?? this.#checkWrite(request.value, deleteHeapBytes)
       case 'txn':
         return (
-          (txnPutCost(request.value) > 0 ? undefined : this.#checkHistory()) ?? this.check(request.value, txnHeapBytes)
+          (txnPutCost(request.value) > 0 ? undefined : this.#checkHistory()) ??
+          this.#checkWrite(request.value, txnHeapBytes)
         )
       default:
         return rulesOf(request).growth === 'memory' && this.usage >= 1 ? new RequestError('NoSpace') : undefined
@@ -192,6 +194,14 @@ export class MemoryGuard {
       Math.max(allKeyBytes, keys * (deletedKeyHeapBytes + keyBytes)),
     )
     return rejection === undefined && allKeyBytes + rewriteCopies * valueBytes <= this.budget.freeBytes(this.footprint)
+  }
+
+  /** A source that compacts to fit frees the memory for a forwarded write, and the replica copies that compaction first. */
+  #checkWrite<Request>(request: Request, heapBytes: HeapEstimate<Request>): RequestError | undefined {
+    const rejection = this.check(request, heapBytes)
+    if (!(rejection instanceof HistoryHoldsMemory)) return rejection
+    const { replica, origin } = this.#machine.membership
+    return isCopying(replica) && origin.inheritsIfNew ? undefined : rejection
   }
 
   /** A delete takes memory until it is compacted, so deletes under NOSPACE must not continue without limit. */

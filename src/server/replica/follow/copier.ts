@@ -15,6 +15,7 @@ import { isLargeRevision, LargeRevisions } from './large-revisions.ts'
 import { copySourceQuotas } from './source-quotas.ts'
 
 const leasesPerEntry = 5_000
+const compactionCheckMs = 50
 /** How often the time up to which the copy is complete is stored, for a later leader to report. */
 const copiedTimeIntervalMs = 10_000
 
@@ -51,7 +52,34 @@ export class Copier implements Copy {
   }
 
   /** Not an async function, which would keep the events of a large revision in memory while it is applied. */
-  append(batch: Batch, _source: RemoteMember, signal: AbortSignal): Promise<void> {
+  append(batch: Batch, source: RemoteMember, signal: AbortSignal): Promise<void> {
+    if (isLargeRevision(batch) || this.#hasRoomFor(batch)) return this.#commit(batch, signal)
+    return this.#copyCompactionFirst(batch, source, signal).then(() => this.#commit(batch, signal))
+  }
+
+  #hasRoomFor({ events, bytes, valueBytes }: Batch): boolean {
+    return this.#context.local.member.background.memory.hasRoomForRevision(
+      events.length,
+      bytes - valueBytes,
+      valueBytes,
+    )
+  }
+
+  /** The source may have compacted just now to get the memory for this revision, and the next poll would come too late. */
+  async #copyCompactionFirst(batch: Batch, source: RemoteMember, signal: AbortSignal): Promise<void> {
+    const { local } = this.#context
+    const compactRevision = await source.outlastBacklog(() => source.readCompactRevision(local.compactRevision))
+    signal.throwIfAborted()
+    if (compactRevision > local.compactRevision && compactRevision <= local.revision)
+      await this.compact(compactRevision)
+    const { store } = local.member.machine
+    while (store.finishedCompactRevision < store.compactRevision && !this.#hasRoomFor(batch)) {
+      await local.sleep(compactionCheckMs, signal)
+      signal.throwIfAborted()
+    }
+  }
+
+  #commit(batch: Batch, signal: AbortSignal): Promise<void> {
     const { local } = this.#context
     // The follower batches only small revisions, so large events belong to a single one.
     const committing = isLargeRevision(batch)
