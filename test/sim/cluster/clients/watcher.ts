@@ -22,6 +22,7 @@ export class Watcher {
     while (!this.#stopped) {
       if (this.#rewinds && client.world.busy)
         this.revision = Math.max(client.world.firstRevision, this.revision - client.random.below(20))
+      if (client.world.replicas.skippedTo.has(this.revision + 1)) this.revision++
       const value = { ...allKeys, startRevision: this.revision + 1, progressNotify: true, prevKv: this.#rewinds }
       const request = { requestUnion: { case: 'createRequest', value } } as const
       const deadlineMs = client.random.between(500, 5_000)
@@ -55,7 +56,7 @@ export class Watcher {
 
   #onCompacted(compactRevision: number): void {
     if (compactRevision <= this.revision + 1) this.#fail(`is canceled for a compaction at ${compactRevision}`)
-    this.revision = this.#client.world.replicas.skippedTo.has(compactRevision) ? compactRevision : compactRevision - 1
+    this.revision = compactRevision - 1
   }
 
   #fail(what: string): void {
