@@ -5,8 +5,8 @@
  *              \ | /         |
  *   shared     next 120      next 40 ... 90 ... 120: merges with the others, and its own watch is closed
  *
- * The watch is opened with the token of one of its watchers. If that token is later rejected, for example because it
- * expired, only that watcher fails, and the watch is reopened with the next watcher's token.
+ * Only watchers with the same token share a watch. The member judges the watch by that token, and ends it when its access
+ * ends. The proxy could not do so for other users, because it does not learn of changes to their permissions.
  *
  * The position of a quiet watch falls behind that of a watcher that joins later. If the watch reconnects and that position
  * has been compacted, only the watchers that need a compacted revision fail, and the watch is reopened for the others.
@@ -14,8 +14,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import { keyToBytes } from '../../../base/bytes.ts'
-import type { Reason } from '../../../base/errors.ts'
-import { reasonOf, WatchCanceled } from '../../../client/errors.ts'
+import { WatchCanceled } from '../../../client/errors.ts'
 import type { Header } from '../../../client/header.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { Watch } from '../../../client/watch.ts'
@@ -28,6 +27,7 @@ export interface WatchedRange {
   readonly rangeEnd: string
   readonly prevKv: boolean
   readonly requireLeader: boolean
+  readonly token: string | undefined
 }
 
 /** One response from the member: the events of whole revisions in order, or no events for a progress notification. */
@@ -41,7 +41,6 @@ export interface EventBatch {
 /** One client's watch on one range. */
 export interface Watcher {
   readonly range: WatchedRange
-  readonly token: string | undefined
   /** The first revision not yet delivered to this watcher. */
   readonly nextRevision: number
   onBatch(batch: EventBatch): void
@@ -61,14 +60,6 @@ export interface SharedWatchPorts {
   /** Called when the last watcher is gone. */
   readonly onEmpty: (watch: SharedWatch) => void
 }
-
-/** Errors caused by the token with which the watch was opened. */
-const tokenErrorReasons: ReadonlySet<Reason | undefined> = new Set([
-  'InvalidAuthToken',
-  'AuthOldRevision',
-  'UserEmpty',
-  'PermissionDenied',
-] as const)
 
 /** A lagging member ignores progress requests, so they are repeated at this interval. */
 const progressRetryMs = 1_000
@@ -154,13 +145,13 @@ export class SharedWatch {
   }
 
   async #run(): Promise<void> {
-    for (let [tokenOwner] = this.#watchers; tokenOwner !== undefined && !this.#ended; [tokenOwner] = this.#watchers) {
+    while (this.#watchers.size > 0 && !this.#ended) {
       try {
-        await this.#follow(tokenOwner)
+        await this.#follow()
         return
       } catch (error) {
         if (this.#ended) return
-        let failed = tokenErrorReasons.has(reasonOf(error)) ? [tokenOwner] : [...this.#watchers]
+        let failed = [...this.#watchers]
         if (error instanceof WatchCanceled && error.compactRevision > this.#nextRevision) {
           failed = failed.filter(({ nextRevision }) => nextRevision < error.compactRevision)
           this.#nextRevision = error.compactRevision
@@ -175,8 +166,8 @@ export class SharedWatch {
     if (!this.#ended) this.#end()
   }
 
-  async #follow({ token }: Watcher): Promise<void> {
-    const { key, rangeEnd, prevKv, requireLeader } = this.range
+  async #follow(): Promise<void> {
+    const { key, rangeEnd, prevKv, requireLeader, token } = this.range
     const watch = new Watch(this.#ports.transport, keyToBytes(key), {
       ...(rangeEnd === '' ? {} : { rangeEnd: keyToBytes(rangeEnd) }),
       startRevision: this.#nextRevision,

@@ -142,7 +142,7 @@ test('a compaction that overtakes a shared watch cancels only the watchers that 
   assert.deepEqual([await atCompaction.events(), await recent.events()], [[6], [6]])
 })
 
-test('when the token of a shared watch expires, only its owner is notified', async () => {
+test('only clients with the same token share a watch, so a rejected token affects no other', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
   const [first, second] = [proxy.open({ token: 'one' }), proxy.open({ token: 'two' })]
@@ -150,7 +150,7 @@ test('when the token of a shared watch expires, only its owner is notified', asy
     client.create({ key: 'k' })
     await client.next()
   }
-  await member.until(() => member.watches.size === 1)
+  await member.until(() => member.watches.size === 2)
   member.invalidTokens.add('one')
   member.breakWatches()
   await first.over

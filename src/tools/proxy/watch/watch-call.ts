@@ -7,8 +7,9 @@
  */
 
 import { openEnd } from '../../../base/bytes.ts'
-import { Code, codeNames, errorTable, RequestError } from '../../../base/errors.ts'
+import { Code, codeNames, errorTable, hasReason, RequestError } from '../../../base/errors.ts'
 import { callError, reasonOf, WatchCanceled } from '../../../client/errors.ts'
+import type { CallOptions } from '../../../client/options.ts'
 import type { Transport } from '../../../client/transport.ts'
 import { KvService, type RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
 import {
@@ -36,6 +37,9 @@ const noWatchId = -1
 
 /** Maximum responses queued for a client that is not reading. Their events are shared with other clients. */
 const maxQueuedResponses = 1_000
+
+/** How long a denied client waits for the member to catch up with a grant. The default election timeout. */
+const catchUpMs = 1_000
 
 export function watchHandlers(ports: WatchPorts): Handlers<typeof WatchService> {
   return { watch: (stream) => new WatchCall(ports, stream).start() }
@@ -113,13 +117,14 @@ class WatchCall {
       rangeEnd,
       prevKv: request.prevKv,
       requireLeader: this.#stream.metadata('hasleader') === 'true',
+      token: this.#stream.metadata('token'),
     })
     const current = await this.#checkAccess(range, startRevision === 0)
     if (current === undefined || this.#stream.ended) return
     const revision = current.header?.revision ?? 0
     const id = watchId === 0 ? this.#assignId() : watchId
     const nextRevision = startRevision === 0 ? revision + 1 : startRevision
-    const watcher = new ClientWatcher(this, { id, range, nextRevision, request, token: this.#stream.metadata('token') })
+    const watcher = new ClientWatcher(this, { id, range, nextRevision, request })
     this.#watchers.set(id, watcher)
     this.send({ header: current.header, watchId: id, created: true })
     if (!this.#detached) this.#ports.ranges.add(watcher)
@@ -130,11 +135,22 @@ class WatchCall {
    * @returns undefined if permission was denied; the client has then been notified
    */
   async #checkAccess({ key, rangeEnd }: WatchedRange, fromNow: boolean): Promise<RangeResponse | undefined> {
+    const read = (serializable: boolean, limit: CallOptions = {}): Promise<RangeResponse> => {
+      const request = { key, rangeEnd, countOnly: true, limit: 1, serializable }
+      return this.#ports.transport.call(KvService.methods.range, request, {
+        ...inheritCallOptions(this.#stream),
+        ...limit,
+      })
+    }
     try {
       // A watch without a start revision begins after the current revision. That must not be older than anything the
       // client has seen on any member, so in this case the read is linearizable.
-      const request = { key, rangeEnd, countOnly: true, limit: 1, serializable: !fromNow }
-      return await this.#ports.transport.call(KvService.methods.range, request, inheritCallOptions(this.#stream))
+      if (fromNow) return await read(false)
+      return await read(true).catch((denial: unknown) => {
+        if (!hasReason(denial, 'PermissionDenied')) throw denial
+        // The member may lack a grant. If it cannot catch up, its denial stands.
+        return read(false, { timeoutMs: catchUpMs }).catch(() => Promise.reject(denial))
+      })
     } catch (error) {
       // An invalid token fails the whole stream, so that the client authenticates again.
       if (!(error instanceof RequestError) || error.reason !== 'PermissionDenied') throw error
@@ -187,13 +203,18 @@ class WatchCall {
   /** Called when a watcher's shared watch has failed. */
   onFailure(watcher: ClientWatcher, error: unknown): void {
     const reason = reasonOf(error)
-    if (reason === 'InvalidAuthToken' || reason === 'AuthOldRevision') {
+    if (reason === 'InvalidAuthToken' || reason === 'AuthOldRevision' || reason === 'UserEmpty') {
       // Only the client can log in again. etcd's Go client does so, and resumes its watches, only after `Unavailable`.
       this.#stream.end(failure(Code.Unavailable, errorTable[reason].text))
       return
     }
     if (!(error instanceof WatchCanceled)) {
       this.#stream.end(toClientError(callError(error), this.#stream))
+      return
+    }
+    if (reason === 'PermissionDenied') {
+      // As at a member. The Go client reports no reason for a watch that is canceled after its creation.
+      this.#stream.end(new RequestError('AccessChanged'))
       return
     }
     this.#watchers.delete(watcher.id)
@@ -237,13 +258,11 @@ interface ClientWatcherOptions {
   readonly range: WatchedRange
   readonly nextRevision: number
   readonly request: WatchCreateRequest
-  readonly token: string | undefined
 }
 
 class ClientWatcher implements Watcher {
   readonly id: number
   readonly range: WatchedRange
-  readonly token: string | undefined
   /** The requested start revision. */
   readonly start: number
   nextRevision: number
@@ -251,11 +270,10 @@ class ClientWatcher implements Watcher {
   readonly #progressNotify: boolean
   readonly #excludedTypes: ReadonlySet<number>
 
-  constructor(call: WatchCall, { id, range, nextRevision, request, token }: ClientWatcherOptions) {
+  constructor(call: WatchCall, { id, range, nextRevision, request }: ClientWatcherOptions) {
     this.#call = call
     this.id = id
     this.range = range
-    this.token = token
     this.start = request.startRevision
     this.nextRevision = nextRevision
     this.#progressNotify = request.progressNotify

@@ -1,4 +1,4 @@
-/** All upstream watches, indexed by range. Another watcher of an already watched range adds no load on the members. */
+/** All upstream watches, indexed by range. Another watcher of an already watched range, with the same token, adds no load on the members. */
 
 import { SharedWatch, type SharedWatchPorts, type WatchedRange, type Watcher } from './shared-watch.ts'
 
@@ -66,6 +66,6 @@ export class WatchedRanges {
   }
 }
 
-function rangeId({ key, rangeEnd, prevKv, requireLeader }: WatchedRange): string {
-  return JSON.stringify([key, rangeEnd, prevKv, requireLeader])
+function rangeId({ key, rangeEnd, prevKv, requireLeader, token }: WatchedRange): string {
+  return JSON.stringify([key, rangeEnd, prevKv, requireLeader, token])
 }
