@@ -12,7 +12,12 @@ export interface Edit {
 }
 
 /** Grants come before revocations, so that a key that stays permitted is never denied in between. */
-export function diffPermissions(role: string, held: readonly Permission[], wanted: readonly Permission[]): Edit[] {
+export function diffPermissions(
+  role: string,
+  held: readonly Permission[],
+  wanted: readonly Permission[],
+  replacesGrants = false,
+): Edit[] {
   const [heldByRange, wantedByRange] = [mergeByRange(held), mergeByRange(wanted)]
   const revoke = ({ key, rangeEnd }: Permission): AccessCommand => ({
     case: 'authRoleRevokePermission',
@@ -24,10 +29,10 @@ export function diffPermissions(role: string, held: readonly Permission[], wante
     const before = heldByRange.get(range)
     if (before?.permType === perm.permType) return []
     const grant: AccessCommand = { case: 'authRoleGrantPermission', value: { name: role, perm } }
-    // On etcd and on releases before 0.7, a grant replaces only the first permission with its key. Any other must be
-    // revoked in order to narrow it.
+    // On etcd, a grant replaces only the first permission with its key. Any other must be revoked in order to narrow it.
     const sharesKey = (countByKey.get(perm.key) ?? 0) > 2
-    const mustRevoke = before !== undefined && perm.permType !== PermissionType.READWRITE && sharesKey
+    const mustRevoke =
+      !replacesGrants && before !== undefined && perm.permType !== PermissionType.READWRITE && sharesKey
     return [{ text: `grant ${describePermission(perm)}`, commands: mustRevoke ? [revoke(perm), grant] : [grant] }]
   })
   const surplus = [...heldByRange].filter(([range]) => !wantedByRange.has(range))

@@ -140,7 +140,10 @@ function mustRecreate(
 function editRole(name: string, permissions: readonly Permission[], state: AccessState, ledger: Ledger): Edit[] {
   const held = state.roles.get(name)
   const create: Edit = { text: '', commands: [...ledger.add('role', name), { case: 'authRoleAdd', value: { name } }] }
-  return [...(held === undefined ? [create] : []), ...diffPermissions(name, held ?? [], permissions)]
+  return [
+    ...(held === undefined ? [create] : []),
+    ...diffPermissions(name, held ?? [], permissions, state.replacesGrants),
+  ]
 }
 
 function changeUser(

@@ -4,6 +4,8 @@ import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 
 export interface AccessState {
   readonly enabled: boolean
+  /** True for Keelson, whose grant replaces every permission for its range. etcd replaces only the first with its key. */
+  readonly replacesGrants?: boolean
   readonly users: ReadonlyMap<string, UserState>
   readonly roles: ReadonlyMap<string, readonly Permission[]>
   readonly quotas: ReadonlyMap<string, QuotaLimits>

@@ -72,6 +72,7 @@ function describeMismatch({ secrets }: ReleaseAccess): string {
 function toState({ enabled, users, roles, quotas }: LifecycleAccessResponse): AccessState {
   return {
     enabled,
+    replacesGrants: true,
     users: new Map(
       users.map(({ name, roles, options }) => [
         name.toString(),

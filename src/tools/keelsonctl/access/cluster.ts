@@ -43,14 +43,16 @@ export async function readAccessState(client: Client, needsQuotas: boolean): Pro
   const roles = new Map<string, readonly Permission[]>()
   for (const role of (await client.call(auth.roleList, {})).roles)
     roles.set(role, (await client.call(auth.roleGet, { role })).perm)
-  const { quotas } = await client.call(QuotasService.methods.quotaList, {}).catch((error: unknown) => {
-    return codeOf(error) === Code.Unimplemented && !needsQuotas ? { quotas: [] } : rethrowExplorerError(error)
+  const listed = await client.call(QuotasService.methods.quotaList, {}).catch((error: unknown) => {
+    return codeOf(error) === Code.Unimplemented && !needsQuotas ? undefined : rethrowExplorerError(error)
   })
   return {
     enabled,
+    // etcd has no quotas.
+    replacesGrants: listed !== undefined,
     users,
     roles,
-    quotas: new Map(quotas.map(({ prefix, limits }) => [prefix, limits ?? QuotaLimits.create({})])),
+    quotas: new Map(listed?.quotas.map(({ prefix, limits }) => [prefix, limits ?? QuotaLimits.create({})])),
   }
 }
 
