@@ -1,3 +1,4 @@
+import { AccessChanges } from './access-changes.ts'
 import { type Client, Clients } from './clients.ts'
 import { InputTurns } from './input-turns.ts'
 import { MemoryPool } from './memory-pool.ts'
@@ -11,6 +12,7 @@ const defaultPoolBytes = 512 * 1024 * 1024
 export class Resources {
   readonly clients = new Clients()
   readonly authors = new RecentAuthors()
+  readonly accessChanges = new AccessChanges()
   readonly scheduler: WorkScheduler
   readonly inputTurns: InputTurns
   readonly memory: MemoryPool

@@ -13,7 +13,7 @@ import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { getLag } from '../../state/cluster/replica-status.ts'
 import { probeKeyRead, recheckIdentity } from '../api/calls/authorization.ts'
-import type { RequiredPermission } from '../api/calls/member-port.ts'
+import type { Freshness, RequiredPermission } from '../api/calls/member-port.ts'
 import { type RecordedRoute, recordDenial, recordRoute } from '../api/calls/recorded.ts'
 import { failure } from '../api/calls/service.ts'
 import type { RevisionTimes } from '../api/explorer/revision-times.ts'
@@ -121,8 +121,8 @@ export class ConsoleApi {
   }
 
   /** Like requiring any user, for a route that is recorded only if it is denied. */
-  async #requireUser(route: string, response: ServerResponse): Promise<void> {
-    await this.#require(response, 'authenticated').catch((error: unknown) => {
+  async #requireUser(route: string, response: ServerResponse, freshness?: Freshness): Promise<void> {
+    await this.#require(response, 'authenticated', freshness).catch((error: unknown) => {
       if (error === logInFirst) this.#denyAnonymous(route, response)
       throw error
     })
@@ -132,14 +132,18 @@ export class ConsoleApi {
     response: ServerResponse,
     session: UserSession | undefined,
     need: RequiredPermission,
+    freshness: Freshness = 'local',
   ): Promise<Reason | undefined> {
     const call = new HttpCallContext(response.req, response, session?.token)
-    return (await this.#options.host.auth.authorize(call, need))?.reason
+    return (await this.#options.host.auth.authorize(call, need, freshness))?.reason
   }
 
-  async #require(response: ServerResponse, need: RequiredPermission): Promise<void> {
-    const reason = await this.#checkPermission(response, this.#sessions.find(response.req), need)
-    if (reason !== undefined) throw loginReasons.has(reason) ? logInFirst : new RequestError(reason)
+  async #require(response: ServerResponse, need: RequiredPermission, freshness: Freshness = 'recent'): Promise<void> {
+    const session = this.#sessions.find(response.req)
+    const reason = await this.#checkPermission(response, session, need, freshness)
+    // A JWT outlives a change that the member has just caught up with, but the session does not.
+    if (loginReasons.has(reason) || this.#sessions.find(response.req) !== session) throw logInFirst
+    if (reason !== undefined) throw new RequestError(reason)
   }
 
   async #logIn(response: ServerResponse): Promise<UserSession> {
@@ -183,23 +187,20 @@ export class ConsoleApi {
     if (loginReasons.has(await this.#checkPermission(response, session, need)))
       this.#denyAnonymous(routes.gateway, response)
     if (session !== undefined) response.req.headers.authorization = session.token
-    const { host } = this.#options
-    // A stream closes as soon as its user loses any of the read permissions that they have now. The page then reopens
-    // the stream, which succeeds if the user may still read its keys.
-    const readable = (session && host.auth.findIdentity(session.user)?.readable) ?? []
-    const recheck = () => recheckIdentity(host, session?.identity, readable)
-    if (!response.closed) this.#gateway.serve(path, response.req, response, recheck)
+    if (!response.closed) this.#gateway.serve(path, response.req, response, session?.identity)
   }
 
   async #streamCluster(response: ServerResponse): Promise<void> {
     const sentMs = new Map<string, number>()
     response.req.resume()
     response.setHeader('content-type', 'application/json')
+    await this.#requireUser(routes.cluster, response)
     while (!response.closed) {
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
+      const result = response.writableNeedDrain ? undefined : await this.#feed.next(sentMs)
       // The permission check also extends the TTL of a simple (non-JWT) token while the page is open.
-      await this.#requireUser(routes.cluster, response)
-      if (!response.writableNeedDrain) response.write(`${JSON.stringify({ result: await this.#feed.next(sentMs) })}\n`)
+      await this.#requireUser(routes.cluster, response, 'local')
+      if (result !== undefined) response.write(`${JSON.stringify({ result })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)
     }
   }

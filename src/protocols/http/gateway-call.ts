@@ -6,6 +6,7 @@
 import { Code } from '../../base/errors.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
 import { parseTimeout } from '../api/calls/grpc-timeout.ts'
+import type { Identity } from '../api/calls/member-port.ts'
 import {
   type BidiStream,
   type CallContext,
@@ -23,11 +24,9 @@ import type { JsonText } from './json-text.ts'
 import { paceResponse } from './paced-response.ts'
 import { UnreadMessages } from './unread-messages.ts'
 
-/** Rechecks the caller's permissions before each message of a stream. If it returns a failure, the stream closes. */
-export type PermissionRecheck = () => Failure | undefined
-
 export interface GatewayCallOptions {
-  readonly recheck: PermissionRecheck | undefined
+  /** The user of a console session. The call fails once that user has a new password, which a JWT would outlive. */
+  readonly identity: Identity | undefined
   readonly timers: Timers
   readonly log: Log
   /** Serializes a response. Stream messages are wrapped in a `result` object. */
@@ -72,6 +71,10 @@ class GatewayCall {
       this.finish(Code.Canceled)
       this.onDisconnect()
     })
+  }
+
+  get identity(): Identity | undefined {
+    return this.options.identity
   }
 
   get connection(): object {
@@ -187,11 +190,6 @@ export class GatewayStream extends GatewayCall implements BidiStream<unknown, un
 
   write(response: unknown): boolean {
     if (this.isFinished) return true
-    const denial = this.options.recheck?.()
-    if (denial !== undefined) {
-      this.end(denial)
-      return true
-    }
     return this.transport.write(this.options.toText(response, 'result'))
   }
 

@@ -194,6 +194,7 @@ test('a lock request that times out leaves the queue', async (t) => {
           if (watchedKey === key) onWatched()
         },
         cancel: () => undefined,
+        ranges: () => [],
         requestProgress: () => undefined,
         tickProgress: () => undefined,
         drained: () => undefined,
@@ -257,6 +258,7 @@ test('a watch streams one object per line until the client disconnects', async (
           sink.send({ ...message, watchId })
         },
         cancel: (watchId) => sink.send({ ...message, watchId, created: false, canceled: true }),
+        ranges: () => [],
         requestProgress: () => undefined,
         tickProgress: () => undefined,
         drained: () => undefined,
@@ -421,11 +423,16 @@ test('a paused stream holds back the remaining messages of the same chunk', asyn
   const watches = { requestProgress: nothing, tickProgress: nothing, drained: nothing, close: nothing }
   const { open } = await serving(t, {
     backend: {
-      auth: { ...fakeMemberPort().auth, authorize: async () => undefined },
-      openWatch: () => ({ ...watches, create: note('create'), cancel: note('cancel') }),
+      auth: {
+        ...fakeMemberPort().auth,
+        authorize: (_call, _need, freshness) => (freshness ? undefined : Promise.resolve(undefined)),
+      },
+      openWatch: () => ({ ...watches, ranges: () => [], create: note('create'), cancel: note('cancel') }),
     },
   })
-  open('/v3/watch').end('{"create_request":{"key":"YQ==","watch_id":9}}\n{"cancel_request":{"watch_id":9}}\n')
+  // A key of this size pauses the stream while it waits for authorization.
+  const key = btoa('a'.repeat(300_000))
+  open('/v3/watch').end(`{"create_request":{"key":"${key}","watch_id":9}}\n{"cancel_request":{"watch_id":9}}\n`)
   await once(asked, 'both')
   assert.deepEqual(order, ['create', 'cancel'])
 })

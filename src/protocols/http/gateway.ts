@@ -9,6 +9,7 @@ import { Code } from '../../base/errors.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
 import { parseTimeout } from '../api/calls/grpc-timeout.ts'
+import type { Identity } from '../api/calls/member-port.ts'
 import { type Recording, recordedServices } from '../api/calls/recorded.ts'
 import {
   failure,
@@ -23,7 +24,6 @@ import {
   type GatewayCallOptions,
   GatewayStream,
   GatewayUnaryCall,
-  type PermissionRecheck,
   sendFailure,
 } from './gateway-call.ts'
 import { WebSocketUpgrader } from './gateway-socket.ts'
@@ -46,7 +46,7 @@ export interface Gateway {
   /** True if the gateway handles this path (`/v3/…`). */
   handlesPath(path: string): boolean
   /** Serves the request, or returns false if the path is not the gateway's. */
-  serve(path: string, request: IncomingMessage, response: ServerResponse, recheck?: PermissionRecheck): boolean
+  serve(path: string, request: IncomingMessage, response: ServerResponse, identity?: Identity): boolean
   /** Serves a WebSocket upgrade on a path that the gateway handles. */
   upgrade(path: string, request: IncomingMessage, socket: Duplex, head: Buffer): void
 }
@@ -66,19 +66,19 @@ export function createGateway(options: GatewayOptions): Gateway {
     path: string,
     httpMethod: string | undefined,
     transport: GatewayTransport,
-    recheck?: PermissionRecheck,
+    identity?: Identity,
   ): void => {
     const method = methods.get(path)
     if (method === undefined) sendFailure(transport, { code: Code.NotFound, message: 'Not Found' })
     else if (httpMethod !== 'POST') sendFailure(transport, { code: Code.Unimplemented, message: 'Method Not Allowed' })
-    else serve(method, options, transport, recheck)
+    else serve(method, options, transport, identity)
   }
   return {
     handlesPath: (path) => normalizeApiPath(path).startsWith('/v3/'),
-    serve(path, request, response, recheck) {
+    serve(path, request, response, identity) {
       const current = normalizeApiPath(path)
       if (!current.startsWith('/v3/')) return false
-      begin(current, request.method, new HttpTransport(request, response, options.log), recheck)
+      begin(current, request.method, new HttpTransport(request, response, options.log), identity)
       return true
     },
     upgrade(path, request, socket, head) {
@@ -96,7 +96,7 @@ function serve(
   method: HostedMethod,
   options: GatewayOptions,
   transport: GatewayTransport,
-  recheck: PermissionRecheck | undefined,
+  identity: Identity | undefined,
 ): void {
   const { definition } = method
   const { observer, timers, log } = options
@@ -110,7 +110,7 @@ function serve(
   const callOptions: GatewayCallOptions = {
     timers,
     log,
-    recheck,
+    identity,
     toText: (message, shape) => {
       const bytes = definition.response.size(message)
       observer.onMessage(definition.path, 'sent', bytes)

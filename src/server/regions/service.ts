@@ -17,13 +17,9 @@ export function regionHandlers(backend: MemberPort, member: () => RegionMember):
       await change?.(member().members)
       call.reply({ regions: describeRegions(member()) })
     }
-    whenAuthorized(
-      backend,
-      call,
-      change === undefined ? 'authenticated' : 'admin',
-      fail,
-      () => void respond().catch(fail),
-    )
+    const proceed = (): void => void respond().catch(fail)
+    if (change === undefined) whenAuthorized(backend, call, 'authenticated', fail, proceed)
+    else whenAuthorized(backend, call, 'admin', fail, proceed, 'current')
   }
   return {
     regionList: (_request, call) => serve(call),

@@ -24,7 +24,9 @@ export function replicaHandlers(host: Host, hasRegions: boolean): Handlers<typeo
       }
       call.reply(hasRegions ? replica.status() : await replica.request(build()))
     }
-    whenAuthorized(host, call, isChange ? 'admin' : 'authenticated', fail, () => void respond().catch(fail))
+    const proceed = (): void => void respond().catch(fail)
+    if (isChange) whenAuthorized(host, call, 'admin', fail, proceed, 'current')
+    else whenAuthorized(host, call, 'authenticated', fail, proceed)
   }
   return {
     status: (value, call) => serve(call, value.verify, () => ({ case: 'status', value })),

@@ -1,6 +1,7 @@
 /**
  * Verifies the access tables for the client port in `docs/guides/security.md#access-by-endpoint`. Each row is tested against a server
- * without credentials, as a user without permissions, and with an expired token.
+ * without credentials, as a user without permissions, and with an expired token. The gRPC table is also tested at a
+ * follower that has not yet received a change of users.
  */
 
 import assert from 'node:assert/strict'
@@ -8,6 +9,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
 import { Client } from '../../../src/client/index.ts'
+import type { LeaseKeepAliveResponse } from '../../../src/generated/etcdserverpb/lease.ts'
 import { DiagnosticsService } from '../../../src/generated/keelson/diagnostics.ts'
 import { ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import { ScrubberService } from '../../../src/generated/keelson/scrub.ts'
@@ -17,7 +19,8 @@ import { routes as consoleRoutes } from '../../../src/protocols/console/messages
 import { meta } from '../../../src/protocols/stores/http/meta.ts'
 import { vault } from '../../../src/protocols/stores/http/vault.ts'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
-import { TestClient } from '../../support/client.ts'
+import { methods, StreamReader, TestClient } from '../../support/client.ts'
+import { startCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -56,13 +59,15 @@ const requests: Readonly<Record<string, object>> = {
   Observe: { name: leader.name },
   Proclaim: { leader },
   Resign: { leader },
+  LeaseKeepAlive: { id: leader.lease },
 }
 
-type Outcome = 'served' | 'who are you' | 'no right' | 'no such token'
+type Outcome = 'served' | 'who are you' | 'no right' | 'no such token' | 'log in again'
 
 function outcomeOf(text: string): Outcome {
   if (/user name is empty/.test(text)) return 'who are you'
   if (/invalid auth token/.test(text)) return 'no such token'
+  if (/revision of auth store is old/.test(text)) return 'log in again'
   return /permission denied/.test(text) ? 'no right' : 'served'
 }
 
@@ -101,6 +106,19 @@ const expected: Readonly<Record<string, readonly Outcome[]>> = {
   'the root role': ['who are you', 'no right', 'no such token'],
 }
 
+const all = [...new Set([...Object.values(services), DiagnosticsService, ReplicaService, ScrubberService])].flatMap(
+  (service) => Object.values<MethodDefinition>(service.methods),
+)
+
+/** Returns the first cell of the method's row. */
+function callerOf({ path }: MethodDefinition): string {
+  const rows = [...tableBelow('gRPC methods')].filter(([, names]) =>
+    names.some((name) => path.endsWith(`/${name}`) || path.endsWith(`.${name}`)),
+  )
+  assert.equal(rows.length, 1, `${path} stands in one row`)
+  return rows[0]?.[0] ?? ''
+}
+
 test('gRPC: the table is correct and lists every method', async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4', '--enable-pprof'] })
@@ -114,15 +132,8 @@ test('gRPC: the table is correct and lists every method', async () => {
   await root.auth.deleteUser('gone')
 
   const table = tableBelow('gRPC methods')
-  const all = [...new Set([...Object.values(services), DiagnosticsService, ReplicaService, ScrubberService])].flatMap(
-    (service) => Object.values<MethodDefinition>(service.methods),
-  )
   for (const method of all) {
-    const named = [...table].filter(([, names]) =>
-      names.some((name) => method.path.endsWith(`/${name}`) || method.path.endsWith(`.${name}`)),
-    )
-    assert.equal(named.length, 1, `${method.path} stands in one row`)
-    const [who = ''] = named[0] ?? []
+    const who = callerOf(method)
     const found = [
       await ask(client, method, undefined),
       await ask(client, method, weak),
@@ -148,6 +159,96 @@ test('gRPC: the table is correct and lists every method', async () => {
     assert.deepEqual(statuses, [401, 403, 403], path)
     assert.equal(await get(path, { authorization: await fetchAuthToken(client, 'root', 'rootpw') }), 200, path)
   }
+})
+
+test('gRPC: a follower that lags judges each method by the latest change of users', async (t) => {
+  await using cluster = await startCluster({
+    proxied: true,
+    args: ['--bcrypt-cost=4'],
+    // This member never leads, and a call that waits for it to catch up outlasts its deadline.
+    prepare: (prepared) => {
+      prepared.member(2).args = [...prepared.member(2).args, '--election-timeout=50000', '--leader-priority=0']
+    },
+  })
+  const [leader, follower] = [await cluster.leader(), cluster.member(2)]
+  await enableTestAuth(leader.endpoint)
+  await using root = new Client({ endpoints: [leader.endpoint], credentials: rootLogin })
+  const metadata = { token: await fetchAuthToken(leader.client, rootLogin.user, rootLogin.password) }
+  await leader.client.call(methods.leaseGrant, { id: 7n, ttl: 600 }, { metadata })
+  await leader.client.call(methods.put, { key, lease: 7n }, { metadata })
+  const exempt: readonly MethodDefinition[] = [methods.status, methods.memberList]
+
+  /** The follower receives the change only after it has read the requests. */
+  const askDuring = async <T>(
+    user: string,
+    role: string,
+    change: () => Promise<unknown>,
+    start: (token: string) => Promise<T>,
+  ) => {
+    await root.auth.addUser(user, 'pw')
+    await root.auth.grantRole(user, role)
+    const token = await fetchAuthToken(follower.client, user, 'pw')
+    follower.proxy?.hold('toTarget')
+    await change()
+    const outcomes = start(token)
+    // A serializable read follows the requests on their connection, and never waits.
+    await follower.client.call(methods.range, { key, serializable: true }, { metadata })
+    follower.proxy?.restore()
+    return outcomes
+  }
+  const askEach = (asked: readonly MethodDefinition[]) => async (token: string) =>
+    new Map(await Promise.all(asked.map(async (each) => [each, await ask(follower.client, each, token)] as const)))
+  const guarded = all.filter((method) => callerOf(method) !== 'anyone' && !exempt.includes(method))
+
+  const losses: Readonly<Record<string, readonly [(user: string) => Promise<unknown>, Outcome]>> = {
+    'is deleted': [(user) => root.auth.deleteUser(user), 'no such token'],
+    'gets a new password': [(user) => root.auth.changePassword(user, 'new'), 'no such token'],
+    'loses the root role': [(user) => root.auth.revokeRole(user, 'root'), 'no right'],
+  }
+  for (const [user, [change, denial]] of Object.entries(losses)) {
+    await t.test(`an administrator who ${user} is denied`, async () => {
+      const asked = guarded.filter((method) => denial !== 'no right' || callerOf(method) !== 'any user')
+      const outcomes = await askDuring(user, 'root', () => change(user), askEach(asked))
+      // A write of keys is rejected when it is applied.
+      const wrong = [...outcomes].filter(
+        ([method, outcome]) => outcome !== denial && !(outcome === 'log in again' && callerOf(method).includes('keys')),
+      )
+      assert.deepEqual(
+        wrong.map(([{ path }, outcome]) => `${path}: ${outcome}`),
+        [],
+      )
+    })
+  }
+
+  await t.test('a user who has just got a role is served', async () => {
+    const asked = [methods.watch, methods.range, methods.leaseKeepAlive, methods.hashKv, methods.snapshot]
+    const outcomes = await askDuring('new', 'r', () => root.auth.grantRole('new', 'root'), askEach(asked))
+    assert.deepEqual([...new Set(outcomes.values())], ['served'])
+  })
+
+  await t.test('the leader denies the renewal of a lease whose keys the user has lost', async () => {
+    const change = () => root.auth.revokeRole('holder', 'root')
+    const renew = (token: string) => ask(follower.client, methods.leaseKeepAlive, token)
+    assert.equal(await askDuring('holder', 'root', change, renew), 'no right')
+  })
+
+  await t.test('a lease does not name a key that the follower has not seen yet', async () => {
+    await leader.client.call(methods.leaseGrant, { id: 8n, ttl: 600 }, { metadata })
+    const change = () => leader.client.call(methods.put, { key: 'payroll', lease: 8n }, { metadata })
+    const list = (token: string) =>
+      follower.client.call(methods.leaseTimeToLive, { id: 8n, keys: true }, { metadata: { token } })
+    await assert.rejects(askDuring('curious', 'r', change, list), /permission denied/)
+  })
+
+  await t.test('renewals, Status and MemberList do not wait for the follower', async () => {
+    follower.proxy?.hold('toTarget')
+    await root.auth.addRole('unseen')
+    for (const method of exempt) await follower.client.call(method, {} as never, { metadata })
+    const renewals = follower.client.stream(methods.leaseKeepAlive, metadata)
+    renewals.end({ id: 7n })
+    assert.equal((await new StreamReader<LeaseKeepAliveResponse>(renewals).next()).ttl, 600)
+    follower.proxy?.restore()
+  })
 })
 
 test('console: the table is correct and lists every route', async () => {

@@ -83,8 +83,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     },
     auth: {
       enabled: false,
-      revision: 1,
-      hasDeclaration: () => false,
+      findUser: () => undefined,
       authorize: () => undefined,
       identify: () => undefined,
       findIdentity: () => undefined,

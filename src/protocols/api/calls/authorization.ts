@@ -5,7 +5,7 @@
  */
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmAction, type MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
-import type { Call, Identity, MemberPort, RequiredPermission } from './member-port.ts'
+import type { Call, Freshness, Identity, MemberPort, RequiredPermission } from './member-port.ts'
 import type { Handlers } from './service.ts'
 
 /** Runs `proceed` if the caller is authorized. The check is synchronous unless the member must first catch up. */
@@ -15,8 +15,9 @@ export function whenAuthorized(
   need: RequiredPermission,
   fail: (error: unknown) => void,
   proceed: () => void,
+  freshness?: Freshness,
 ): void {
-  const denial = backend.auth.authorize(call, need)
+  const denial = backend.auth.authorize(call, need, freshness)
   if (denial === undefined) proceed()
   else if (denial instanceof RequestError) fail(denial)
   else denial.then((finalDenial) => (finalDenial === undefined ? proceed() : fail(finalDenial))).catch(fail)
@@ -33,20 +34,19 @@ export async function authorizeCurrentAdmin(
   backend: Pick<MemberPort, 'auth'>,
   call: Call,
 ): Promise<RequestError | undefined> {
-  return (await backend.auth.authorize(call, probeKeyRead)) ?? backend.auth.authorize(call, 'admin')
+  return (await backend.auth.authorize(call, probeKeyRead)) ?? backend.auth.authorize(call, 'admin', 'local')
 }
 
 /**
- * Returns an error if a session or stream that was opened as `identity` must close. A member that is installing a
+ * Returns an error if a session that was opened as `identity` must close. A member that is installing a
  * snapshot has no users to check against, and no keys to reveal, so the check passes until the install is complete.
  */
 export function recheckIdentity(
   backend: Pick<MemberPort, 'auth'>,
   identity: Identity | undefined,
-  needs: readonly RequiredPermission[] = [],
 ): RequestError | undefined {
   try {
-    return backend.auth.recheck(identity, needs)
+    return backend.auth.recheck(identity, [])
   } catch (error) {
     if (error instanceof RequestError && error.reason === 'Stopped') return undefined
     throw error
@@ -61,21 +61,22 @@ export function withMaintenanceAuth(
     <Request, C extends Call & { fail(error: unknown): void }>(
       need: (request: Request) => RequiredPermission,
       handle: (request: Request, call: C) => void,
+      freshness?: Freshness,
     ) =>
     (request: Request, call: C): void => {
       const fail = (error: unknown): void => call.fail(error)
-      whenAuthorized(backend, call, need(request), fail, () => handle(request, call))
+      whenAuthorized(backend, call, need(request), fail, () => handle(request, call), freshness)
     }
   const admin = (): RequiredPermission => 'admin'
   return {
     ...handlers,
     alarm: withAuth(({ action }) => (action === AlarmAction.GET ? 'authenticated' : 'admin'), handlers.alarm),
-    status: withAuth(() => 'authenticated', handlers.status),
+    status: withAuth(() => 'authenticated', handlers.status, 'local'),
     defragment: withAuth(admin, handlers.defragment),
     hash: withAuth(admin, handlers.hash),
     hashKv: withAuth(admin, handlers.hashKv),
     moveLeader: withAuth(admin, handlers.moveLeader),
-    downgrade: withAuth(admin, handlers.downgrade),
+    downgrade: withAuth(admin, handlers.downgrade, 'current'),
     snapshot: (request, stream) => {
       const fail = (error: unknown): void => stream.end(error)
       whenAuthorized(backend, stream, 'admin', fail, () => handlers.snapshot(request, stream))

@@ -7,10 +7,12 @@ import type { CallContext, UnaryCall, UnaryHandler } from './service.ts'
 
 /** The base class of a call that takes its deadline, identity and metadata from another call. */
 export class DelegatingCall<Caller extends CallContext = CallContext> {
+  readonly identity: Identity | undefined
   protected readonly caller: Caller
 
-  constructor(caller: Caller) {
+  constructor(caller: Caller, identity = caller.identity) {
     this.caller = caller
+    this.identity = identity
   }
 
   get deadlineMs(): number | undefined {
@@ -48,13 +50,6 @@ export class DelegatingCall<Caller extends CallContext = CallContext> {
 
 /** The context of one step of a client's call. */
 class StepContext extends DelegatingCall implements CallContext {
-  readonly identity: Identity | undefined
-
-  constructor(caller: CallContext, identity = caller.identity) {
-    super(caller)
-    this.identity = identity
-  }
-
   get span(): CallContext['span'] {
     return this.caller.span
   }

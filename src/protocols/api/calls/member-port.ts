@@ -42,7 +42,7 @@ export interface Call extends CallOrigin {
   readonly isTrusted?: true
   /** Set on one step of a call, whose earlier steps may have taken effect. */
   readonly isInner?: true
-  /** Set on a later step of a call. It replaces the call's token, which may have expired since the first step. */
+  /** Set on a later step of a call, and on a console session's calls. It replaces the token, which may have expired since. */
   readonly identity?: Identity | undefined
   /** Set on a write that undoes a failed call. It needs no permission, and a stalled member forwards it too. */
   readonly isCleanup?: true
@@ -113,13 +113,19 @@ export interface Alarm {
  */
 export type RequiredPermission = 'admin' | 'authenticated' | { readonly read: string; readonly rangeEnd: string }
 
+/**
+ * Which users and roles decide on a call.
+ * - `current`: those after every acknowledged change. The call fails if the member cannot catch up.
+ * - `recent`: the same, for a call that needs no quorum. Without a leader, or after an election timeout, local state decides.
+ * - `local`: this member's, for a call that never waits or that has already caught up.
+ */
+export type Freshness = 'current' | 'recent' | 'local'
+
 /** A user as of the moment when their credentials were accepted. Unlike a token, an identity does not expire. */
 export interface Identity {
   readonly username: string
-  /** Salted, so it differs after every password change, and for a new user with the same name. */
-  readonly passwordHash: Buffer
-  /** Read access to each key range that the user could read. */
-  readonly readable: readonly RequiredPermission[]
+  /** Salted, so it differs after every password change. Undefined if a certificate has identified the user. */
+  readonly passwordHash: Buffer | undefined
   readonly isAdmin: boolean
 }
 
@@ -128,14 +134,18 @@ export interface AuthPort {
   /** True if this member must catch up before it can validate the call's token. */
   isTokenAhead?(call: Call): boolean
   readonly enabled: boolean
-  /** Changes with every change to a user or role. */
-  readonly revision: number
-  /** True if `keelsonctl access` or the controller manages users of this cluster. */
-  hasDeclaration(): boolean
   /**
-   * Returns an error if the call is denied. Returns a promise if this member must first catch up to validate the token.
+   * Returns an error if the call is denied. Returns a promise if this member must first catch up, which a token that it
+   * does not know yet requires even for `local`.
+   * @param freshness `recent` by default
    */
-  authorize(call: Call, need: RequiredPermission): RequestError | undefined | Promise<RequestError | undefined>
+  authorize(
+    call: Call,
+    need: RequiredPermission,
+    freshness?: Freshness,
+  ): RequestError | undefined | Promise<RequestError | undefined>
+  /** Returns the name of the user whom the call authenticates. Unlike `identify`, it does not throw or log. */
+  findUser(call: CallOrigin): string | undefined
   /**
    * Returns the caller's identity, or undefined if the call is anonymous or authentication is disabled. Call `authorize`
    * first.
@@ -217,8 +227,8 @@ export interface KeysPort {
    */
   range(request: RangeRequest, call: Call | undefined, control?: ReadControl): RangeResult | Promise<RangeResult>
   readTxn(request: TxnRequest, call: Call, control?: ReadControl): TxnResult | Promise<TxnResult>
-  /** All chunks but the last have revision 0. */
-  rangeStream(request: RangeRequest, call: Call | undefined, control?: ReadControl): AsyncIterable<RangeResult>
+  /** All chunks but the last have revision 0. As for a watch, the caller checks permissions, with `StreamAccess`. */
+  rangeStream(request: RangeRequest, control?: ReadControl): AsyncIterable<RangeResult>
   /**
    * Starts a long scan of everything that the caller may read. `throwIfCancelled` is called between slices and throws to
    * cancel the scan.

@@ -1,73 +1,124 @@
 /**
- * Ends a stream of events when its user is removed. etcd authorizes a watch only when it starts.
+ * Ends a stream when its access ends. This is the only such rule for watches, observers and streamed ranges, on every
+ * interface. etcd authorizes a stream only when it starts.
  *
- * A declaration removes an adopted user by revoking its roles. In a cluster with a declaration, a stream therefore also ends when its
- * user loses a read permission. That status is retryable: the client creates its watches again, and those that are still permitted resume.
+ * A stream is judged by the credential that opened it, and by the ranges that it reads now:
+ *
+ *   its user is deleted                                     `PermissionDenied`
+ *   it has a token, and its user gets a new password        `AccessChanged`
+ *   its user may no longer read one of its ranges           `AccessChanged`
+ *   authentication is enabled, and no certificate of the
+ *   stream names a user who may read its ranges             `AccessChanged`
+ *
+ * `AccessChanged` is retryable, so the client logs in again, and resumes what it may still read.
+ *
+ * The verdict is reached while the change is applied, and so before any later write. One loss can be undone: lowering a
+ * permission may take a revocation and a grant in adjacent entries (see `permission-grants.ts`). A stream therefore
+ * continues if the same batch restores its permission before any key is written.
  */
 import { RequestError } from '../../../base/errors.ts'
-import type { Call, Identity, MemberPort } from './member-port.ts'
+import type { AccessChange } from '../../../resources/access-changes.ts'
+import { readToken } from '../../../resources/clients.ts'
+import type { KeyRange } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { AuthPort, Identity, MemberPort, RequiredPermission } from './member-port.ts'
+import type { ResponseStream } from './service.ts'
 
-type Stream = Call & { end(error: unknown): void }
+type Backend = Pick<MemberPort, 'auth' | 'installing' | 'resources' | 'revision'>
 
-/** A user as of an auth revision. */
-interface CheckedUser {
-  readonly identity: Identity
-  readonly revision: number
+/** The part of a service that sends keys on a stream. */
+export interface StreamReader {
+  ranges(): Iterable<KeyRange>
+  /** Called right before the stream is ended with a retryable status. */
+  prepareResume?(): void
+}
+
+interface Loss {
+  readonly reason: 'PermissionDenied' | 'AccessChanged'
+  /** The store's revision, while a grant can still undo the loss. */
+  undoableAt?: number | undefined
 }
 
 export class StreamAccess {
-  readonly #backend: Pick<MemberPort, 'auth'>
-  readonly #stream: Stream
-  /** Undefined if the stream was authorized while authentication was off. */
-  #checked: CheckedUser | undefined
-  #isRevoked = false
+  readonly #backend: Backend
+  readonly #stream: ResponseStream<never>
+  readonly #reader: StreamReader
+  /** `unverified` if the stream has been served without authentication. Undefined until it is admitted. */
+  #identity: Identity | 'unverified' | undefined
+  #loss: Loss | undefined
 
-  constructor(backend: Pick<MemberPort, 'auth'>, stream: Stream) {
+  constructor(backend: Backend, stream: ResponseStream<never>, reader: StreamReader) {
     this.#backend = backend
     this.#stream = stream
+    this.#reader = reader
+    if (!backend.auth.enabled) this.#identity = 'unverified'
+    stream.onEnd(backend.resources.accessChanges.subscribe((change) => this.#onChange(change)))
   }
 
-  get hasUser(): boolean {
-    return this.#checked !== undefined
+  /**
+   * Call it after a range has been authorized, and start to read the range in the same turn. Returns false, and ends the
+   * stream, if a change has come in between.
+   */
+  admit(range: KeyRange): boolean {
+    if (this.check() && !this.#tryToAdmit(range)) this.#lose({ reason: 'AccessChanged' })
+    return this.check()
   }
 
-  /** Call it after each successful authorization. */
-  onAuthorized(): void {
-    if (this.#checked !== undefined) return
-    try {
-      const { auth } = this.#backend
-      const identity = auth.identify(this.#stream)
-      this.#checked = identity && { identity, revision: auth.revision }
-    } catch (error) {
-      if (!(error instanceof RequestError)) throw error
-      this.#revoke(new RequestError('AccessChanged'))
-    }
-  }
-
-  /** Returns false, and ends the stream, if it may no longer receive events. It is cheap while no user or role changes. */
+  /** Call it before sending keys. False means that the stream is about to end. */
   check(): boolean {
-    try {
-      if (!this.#isRevoked && this.#checked !== undefined) this.#compare(this.#checked)
-    } catch (error) {
-      // A member that is installing a snapshot has no users to check against, and no new events.
-      if (!(error instanceof RequestError) || error.reason !== 'Stopped') throw error
-    }
-    return !this.#isRevoked
+    if (this.#loss === undefined) return true
+    this.#loss.undoableAt = undefined
+    return false
   }
 
-  #compare({ identity: before, revision }: CheckedUser): void {
+  #tryToAdmit(range: KeyRange): boolean {
+    if (this.#backend.installing !== undefined) return false
     const { auth } = this.#backend
-    if (auth.revision === revision || !auth.enabled) return
-    const identity = auth.findIdentity(before.username)
-    if (identity === undefined) this.#revoke(new RequestError('PermissionDenied'))
-    else if (auth.recheck(identity, before.readable) !== undefined && auth.hasDeclaration())
-      this.#revoke(new RequestError('AccessChanged'))
-    else this.#checked = { identity, revision: auth.revision }
+    if (auth.authorize(this.#stream, toPermission(range), 'local') !== undefined) return false
+    this.#identity ??= auth.identify(this.#stream) ?? 'unverified'
+    return true
   }
 
-  #revoke(error: RequestError): void {
-    this.#isRevoked = true
-    // The watch hub may be iterating over this stream's watchers.
-    queueMicrotask(() => this.#stream.end(error))
+  #onChange(change: AccessChange): void {
+    const identity = this.#identity
+    // A member that replaces this one is hidden until it has caught up, and then reports a change of all users.
+    if (identity === undefined || this.#backend.installing !== undefined) return
+    const { auth, revision } = this.#backend
+    const isOpenQuestion = this.#loss === undefined ? change.mayRevoke : this.#loss.undoableAt === revision
+    if (!auth.enabled || !isOpenQuestion) return
+    if (identity !== 'unverified' && !change.concerns(identity.username)) return
+    const loss = identity === 'unverified' ? this.#judgeByCertificate(auth) : this.#judge(auth, identity)
+    if (loss === undefined) this.#loss = undefined
+    else this.#lose(loss)
   }
+
+  #judge(auth: AuthPort, identity: Identity): Loss | undefined {
+    if (auth.findIdentity(identity.username) === undefined) return { reason: 'PermissionDenied' }
+    const denial = auth.recheck(identity, Array.from(this.#reader.ranges(), toPermission))
+    if (denial === undefined) return undefined
+    const lacksPermission = denial.reason === 'PermissionDenied'
+    return { reason: 'AccessChanged', undoableAt: lacksPermission ? this.#backend.revision : undefined }
+  }
+
+  /** A token from before authentication was enabled proves nothing, but a certificate does. */
+  #judgeByCertificate(auth: AuthPort): Loss | undefined {
+    const name = readToken(this.#stream) === undefined ? auth.findUser(this.#stream) : undefined
+    const user = name === undefined ? undefined : auth.findIdentity(name)
+    if (user === undefined) return { reason: 'AccessChanged' }
+    this.#identity = { ...user, passwordHash: undefined }
+    return this.#judge(auth, this.#identity)
+  }
+
+  #lose(loss: Loss): void {
+    this.#loss = loss
+    // The member is in the middle of a batch.
+    queueMicrotask(() => {
+      if (this.#loss !== loss || this.#stream.ended) return
+      if (loss.reason === 'AccessChanged') this.#reader.prepareResume?.()
+      this.#stream.end(new RequestError(loss.reason))
+    })
+  }
+}
+
+export function toPermission({ key, rangeEnd }: KeyRange): RequiredPermission {
+  return { read: key, rangeEnd }
 }

@@ -7,7 +7,7 @@
 import { prefixEnd } from '../../../base/bytes.ts'
 import type { LeaderResponseInit } from '../../../generated/v3electionpb/v3election.ts'
 import type { Event, KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import type { WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { KeyRange, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
 import { header } from '../calls/header.ts'
 import { keepIdentity } from '../calls/inner-call.ts'
 import type { MemberPort } from '../calls/member-port.ts'
@@ -21,6 +21,7 @@ export class ElectionObserver {
   readonly #queue: LockQueue
   readonly #name: string
   readonly #stream: ResponseStream<LeaderResponseInit>
+  readonly #range: KeyRange
   readonly #access: StreamAccess
   #watches: WatchStream | undefined
   /** Interrupts the current wait, for example when the stream closes. */
@@ -32,7 +33,9 @@ export class ElectionObserver {
     this.#queue = queue
     this.#name = name
     this.#stream = stream
-    this.#access = new StreamAccess(backend, stream)
+    const key = queuePrefix(name)
+    this.#range = { key, rangeEnd: prefixEnd(key) }
+    this.#access = new StreamAccess(backend, stream, { ranges: () => [this.#range] })
   }
 
   start(): void {
@@ -47,10 +50,9 @@ export class ElectionObserver {
 
   async #run(): Promise<void> {
     let caller: CallContext = this.#stream
-    while (!this.#stream.ended) {
+    for (let isFirst = true; !this.#stream.ended; isFirst = false) {
       const oldest = await this.#queue.readOldest(this.#name, caller)
-      if (this.#stream.ended) return
-      this.#access.onAuthorized()
+      if (this.#stream.ended || (isFirst && !this.#access.admit(this.#range))) return
       caller = keepIdentity(this.#backend.auth, caller)
       let key = oldest.kv?.key
       let revision = oldest.revision
@@ -77,8 +79,7 @@ export class ElectionObserver {
    */
   async #waitForFirstPut(revision: number): Promise<KeyValue | undefined> {
     let first: KeyValue | undefined
-    const prefix = queuePrefix(this.#name)
-    await this.#watch({ key: prefix, rangeEnd: prefixEnd(prefix), revision }, ({ kv, type }) => {
+    await this.#watch({ ...this.#range, revision }, ({ kv, type }) => {
       if (type === 'put') first ??= kv
       return first !== undefined
     })

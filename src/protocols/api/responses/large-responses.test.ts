@@ -66,7 +66,7 @@ async function scene({ valueCacheBytes = 0, poolBytes = 256 * MiB, engine = new 
   const backend = fakeMemberPort({
     range: (request, _call, control) => store.range(request, control),
     readTxn: (request, _call, control) => store.readTxn(request, control),
-    rangeStream: (request, _call, control) => store.rangeStream(request, { targetBytes: 2 * MiB, control }),
+    rangeStream: (request, control) => store.rangeStream(request, { targetBytes: 2 * MiB, control }),
   })
   const { memory } = backend.resources
   memory.limitBytes = poolBytes

@@ -28,7 +28,8 @@ export function clusterHandlers(backend: MemberPort): Handlers<typeof ClusterSer
     memberList(request, call) {
       const fail = (error: unknown): void => call.fail(error)
       const reply = (): void => {
-        whenAuthorized(backend, call, 'authenticated', fail, () => call.reply(toResponse(backend.cluster.members())))
+        const list = (): void => call.reply(toResponse(backend.cluster.members()))
+        whenAuthorized(backend, call, 'authenticated', fail, list, 'local')
       }
       if (!request.linearizable) return reply()
       backend.linearize(call, (error) => (error === undefined ? runOrFail(call, reply) : call.fail(error)), 'cluster')

@@ -254,7 +254,7 @@ test('only the last chunk of a streamed range has header, more and count, and ch
 
 test('a streamed range closes with the error that interrupts it', async () => {
   const piece: RangeResult = { revision: 9, kvs: [kv('a')], more: true, count: 3 }
-  const { written, failure } = await stream([{ ...piece, revision: 0 }, piece, new RequestError('Compacted')])
+  const { written, failure } = await stream([{ ...piece, revision: 0 }, new RequestError('Compacted')])
   assert.equal(written.length, 1)
   assert.equal(failure?.message, 'etcdserver: mvcc: required revision has been compacted')
   const refused = await stream([], range({ key: 'a', sortOrder: 2 }))

@@ -6,6 +6,7 @@
  */
 
 import { unreachable } from '../../../base/assert.ts'
+import { RequestError } from '../../../base/errors.ts'
 import type {
   DeleteRangeResponseInit,
   KvService,
@@ -30,6 +31,7 @@ import { header } from '../calls/header.ts'
 import type { Done, MemberPort } from '../calls/member-port.ts'
 import { sendAll } from '../calls/send-all.ts'
 import { type Handlers, type ResponseStream, runOrFail, type UnaryCall } from '../calls/service.ts'
+import { StreamAccess, toPermission } from '../calls/stream-access.ts'
 import { routeTxn, TxnRoute } from '../calls/txn-route.ts'
 import { ClientRead } from '../responses/client-read.ts'
 import { LargeResponseSender, readStreamedChunk } from '../responses/large-responses.ts'
@@ -244,16 +246,17 @@ async function* rangeChunks(
   request: RangeRequest,
   stream: ResponseStream<never>,
 ): AsyncGenerator<{ readonly rangeResponse: RangeResponseInit }> {
+  const denial = await backend.auth.authorize(stream, toPermission(request), 'local')
+  if (denial !== undefined) throw denial
+  // The chunks are of one revision, so none holds a later write. It suffices that the stream is ended.
+  if (!new StreamAccess(backend, stream, { ranges: () => [request] }).admit(request))
+    throw new RequestError('AccessChanged')
   const read = new ClientRead(backend.resources, stream)
-  let last: RangeResult | undefined
   try {
-    for await (const planned of backend.keys.rangeStream(request, stream, read)) {
+    for await (const planned of backend.keys.rangeStream(request, read)) {
       const chunk = await readStreamedChunk(planned, read)
-      // The last chunk waits for the end of the source, which checks the caller's permissions again.
-      if (chunk.revision !== 0) last = chunk
-      else yield { rangeResponse: { kvs: chunk.kvs } }
+      yield { rangeResponse: chunk.revision === 0 ? { kvs: chunk.kvs } : rangeResponse(backend, chunk) }
     }
-    if (last !== undefined) yield { rangeResponse: rangeResponse(backend, last) }
   } finally {
     read.release()
   }

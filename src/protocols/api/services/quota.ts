@@ -17,7 +17,7 @@ export function quotaHandlers(backend: MemberPort): Handlers<typeof QuotasServic
     quotaList({ prefix, serializable }, call) {
       const fail = (error: unknown): void => call.fail(error)
       const reply = (): void => call.reply({ header: header(backend), quotas: backend.quotas.list(prefix, call) })
-      const read = (): void => whenAuthorized(backend, call, 'authenticated', fail, reply)
+      const read = (): void => whenAuthorized(backend, call, 'authenticated', fail, reply, 'local')
       if (serializable) read()
       else backend.linearize(call, (error) => (error === undefined ? runOrFail(call, read) : fail(error)), 'cluster')
     },

@@ -29,6 +29,7 @@ function open() {
       return {
         create: (request) => asked.push(request),
         cancel: (watchId) => asked.push(`cancel ${watchId}`),
+        ranges: () => [],
         requestProgress: () => asked.push('progress'),
         tickProgress: () => asked.push('tick'),
         drained: () => asked.push('drained'),
@@ -162,7 +163,7 @@ test('watchers survive a half-close and are closed with the stream, from either 
 test('no request overtakes a create that is waiting for authorization, even after the stream drains', async () => {
   const { backend, asked, stream, send, deliver } = open()
   const verdict = Promise.resolve(undefined)
-  backend.auth.authorize = () => verdict
+  backend.auth.authorize = (_call, _need, freshness) => (freshness === 'local' ? undefined : verdict)
   send({ requestUnion: { case: 'createRequest', value: { key: 'a', watchId: 9 } } })
   send({ requestUnion: { case: 'cancelRequest', value: { watchId: 9 } } })
   stream.roomFor = 0

@@ -15,8 +15,6 @@ import {
   WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
-import { recheckIdentity } from '../../api/calls/authorization.ts'
-import type { Identity } from '../../api/calls/member-port.ts'
 import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/calls/service.ts'
 import { HttpCallContext } from '../../http/http-call-context.ts'
 import type { TextQueue } from '../../http/text-queue.ts'
@@ -96,8 +94,6 @@ class EventStream extends HttpCallContext implements BidiStream<WatchRequest, Wa
   readonly #startMs: number
   /** The revision at which the watch was created. */
   #revision = 0
-  /** The user who created the watch. Undefined if authentication was disabled. */
-  #identity: Identity | undefined
   #ended = false
   #heartbeatTimer: Timer | undefined
 
@@ -126,13 +122,11 @@ class EventStream extends HttpCallContext implements BidiStream<WatchRequest, Wa
     }
     if (message.created === true) {
       this.#revision = message.header?.revision ?? 0
-      this.#identity = this.#context.options.member.auth.identify(this)
       // An invalid watch is cancelled right after this message, so delay the headers to allow an error response
       // instead.
       setImmediate(() => this.#begin())
       return true
     }
-    if (this.#closeIfRevoked()) return true
     this.#begin()
     const { events = [] } = message
     const bytes = events.reduce((sum, { kv }) => sum + (kv?.value?.length ?? 0), 0)
@@ -196,17 +190,8 @@ class EventStream extends HttpCallContext implements BidiStream<WatchRequest, Wa
     this.#scheduleHeartbeat()
   }
 
-  /** Closes the stream and returns true if its user was deleted, has a new password or may no longer read the keys. */
-  #closeIfRevoked(): boolean {
-    const { key, rangeEnd } = this.#options.create
-    const denial = recheckIdentity(this.#context.options.member, this.#identity, [{ read: key || '\0', rangeEnd }])
-    if (denial !== undefined) this.end(denial)
-    return denial !== undefined
-  }
-
   #scheduleHeartbeat(): void {
     this.#heartbeatTimer = this.#context.options.timers.after(heartbeatMs, () => {
-      if (this.#closeIfRevoked()) return
       // A client with unread data needs no heartbeat.
       if (!this.#context.response.writableNeedDrain) this.#texts.write(':\n\n')
       this.#scheduleHeartbeat()

@@ -129,7 +129,7 @@ export class RequestContext {
     if (!member.auth.enabled) return
     await this.withToken(async (token) => {
       const call = new HttpCallContext(this.request, this.response, token)
-      const denial = await member.auth.authorize(call, 'authenticated')
+      const denial = await member.auth.authorize(call, 'authenticated', 'local')
       if (denial !== undefined) this.#deny('/status', call, denial)
     })
   }

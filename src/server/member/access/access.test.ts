@@ -8,6 +8,7 @@ import { realClock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import { AccessChanges } from '../../../resources/access-changes.ts'
 import { Clients } from '../../../resources/clients.ts'
 import { Resources } from '../../../resources/resources.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
@@ -22,6 +23,7 @@ import type { MemberParts } from '../member-parts.ts'
 import { ClientWrites, type ClientWritesOptions } from '../requests/client-writes.ts'
 import { RequestSpans } from '../state/request-spans.ts'
 import { Access } from './access.ts'
+import { BoundedBarrier } from './bounded-barrier.ts'
 import { KeyReads } from './key-reads.ts'
 
 /** A fake whose hashes contain the plain password. `during` runs during each comparison. */
@@ -82,6 +84,8 @@ function scene(
     passwords: plainPasswords(() => options.during?.(auth)),
     clientCertAuth: options.clientCertAuth ?? false,
     clients: new Clients(),
+    changes: new AccessChanges(),
+    barrier: new BoundedBarrier({ clock: realClock, electionTimeoutMs: 60_000, hasLeader: () => true, linearize }),
     clock: realClock,
     logger: silentLogger,
     appliedIndex: () => index,
@@ -252,7 +256,7 @@ test('a large range or transaction that fails because permissions changed releas
 
 test("with client certificate auth the common name identifies the caller, a token overrides it, and a gateway's is ignored", () => {
   const at = scene({ clientCertAuth: true })
-  const may = (call: Call, key: string) => at.access.authorize(call, { read: key, rangeEnd: '' })
+  const may = (call: Call, key: string) => at.access.authorize(call, { read: key, rangeEnd: '' }, 'local')
   const reason = (call: Call, key = 'a') => (may(call, key) as RequestError | undefined)?.reason
   assert.equal(reason(callOf({}, 'ann')), undefined)
   assert.equal(reason(callOf({}, 'bob')), 'PermissionDenied')
@@ -261,7 +265,7 @@ test("with client certificate auth the common name identifies the caller, a toke
   assert.equal(reason(callOf({ 'grpcgateway-accept': '*/*' }, 'ann')), 'UserEmpty')
   assert.equal(reason(callOf({ token: at.login('root', 7) }, 'ann'), 'z'), undefined)
   const without = scene()
-  const refused = without.access.authorize(callOf({}, 'ann'), { read: 'a', rangeEnd: '' })
+  const refused = without.access.authorize(callOf({}, 'ann'), { read: 'a', rangeEnd: '' }, 'local')
   assert.equal((refused as RequestError).reason, 'UserEmpty')
 })
 

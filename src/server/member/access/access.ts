@@ -2,16 +2,17 @@
  * Authentication and authorization on this member. Identifies the caller, checks permissions before a request is
  * proposed or reads local state, and exchanges passwords for tokens. Not used while authentication is disabled.
  *
- * For writes, the authoritative check happens when the command is applied (see `state/command-table.ts`). Checking
- * here as well keeps commands that would be denied out of the log. Because this member may be lagging, it catches up
- * with a read index and checks again before it denies a write. The result is then the same as if the command had been
- * applied.
+ * A request that begins after a change of users was acknowledged is judged by that change, although this member may lag:
+ *
+ * - A write of keys is checked again when it is applied (see `state/command-table.ts`). Checking here as well keeps denied
+ *   commands out of the log. The member catches up with a read index only before it denies such a write.
+ * - A linearizable read has caught up before it is checked.
+ * - The leader judges renewals (see `leases/lease-calls.ts`).
+ * - Other requests catch up first, as far as their `Freshness` requires.
  */
 
 import { randomInt } from 'node:crypto'
-import { openEnd } from '../../../base/bytes.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
-import { ledgerRolePrefix } from '../../../base/reserved-roles.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
@@ -21,10 +22,12 @@ import {
   type AuthPort,
   type Call,
   type CommandRequest,
+  type Freshness,
   type Identity,
   type RequiredPermission,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
+import { type AccessChanges, changeOfAllUsers } from '../../../resources/access-changes.ts'
 import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
@@ -37,8 +40,16 @@ import type { Leases } from '../../../state/lease/leases.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { checkBlockingAlarm } from '../state/alarm-check.ts'
-import { checkCommandPermission, checkProposer } from '../state/command-table.ts'
+import {
+  checkCommandPermission,
+  checkProposer,
+  isUserChange,
+  rejectsOutdatedCaller,
+  rulesOf,
+} from '../state/command-table.ts'
+import { describeAccessChange } from './access-change.ts'
 import { authLogLine } from './auth-log.ts'
+import type { BoundedBarrier } from './bounded-barrier.ts'
 
 /** The parts of authentication that are kept when a snapshot replaces the member. */
 export interface AccessConfig {
@@ -55,6 +66,8 @@ export interface AccessOptions extends AccessConfig {
   readonly clock: Clock
   readonly logger: Logger
   readonly clients: Pick<Clients, 'identify'>
+  readonly changes: Pick<AccessChanges, 'publish'>
+  readonly barrier: Pick<BoundedBarrier, 'wait'>
   readonly appliedIndex: () => number
   /** Proposes a login, which has no caller. */
   readonly propose: (request: CommandRequest, finish: Finish) => void
@@ -67,6 +80,9 @@ export interface AccessOptions extends AccessConfig {
 
 /** The caller under which to propose a command, the reason to reject it, or `catchUp` if this member's state may be too old to tell. */
 export type CommandVerdict = { readonly caller: Caller | undefined } | Reason | 'catchUp'
+
+/** What another member needs to judge a caller. Tokens would not do, because each member expires them by itself. */
+export type Credential = Pick<Identity, 'username' | 'passwordHash'>
 
 export class Access implements AuthPort {
   readonly #options: AccessOptions
@@ -84,14 +100,6 @@ export class Access implements AuthPort {
 
   get enabled(): boolean {
     return this.#auth.enabled
-  }
-
-  get revision(): number {
-    return this.#auth.revision
-  }
-
-  hasDeclaration(): boolean {
-    return this.#auth.roleNames().some((name) => name.startsWith(ledgerRolePrefix))
   }
 
   /** The identity under which this member's own commands run. */
@@ -119,7 +127,6 @@ export class Access implements AuthPort {
     return call.isTrusted ? this.internalCaller : this.#identifyByCertificate(call)
   }
 
-  /** Returns the name of the user whom the call authenticates. Unlike `identify`, it does not throw or log. */
   findUser(call: CallOrigin): string | undefined {
     if (!this.#auth.enabled) return undefined
     const token = readToken(call)
@@ -134,9 +141,9 @@ export class Access implements AuthPort {
     return this.#local.tokens.identify(token, this.#now(), revision)
   }
 
-  /** Like a token, an identity becomes invalid when its user is deleted or gets a new password. */
-  #confirmIdentity({ username, passwordHash }: Identity): Caller | undefined {
-    const isCurrent = this.#auth.user(username)?.password.equals(passwordHash) === true
+  /** Like a token, an identity becomes invalid when its user is deleted or gets a new password. A certificate stays valid. */
+  #confirmIdentity({ username, passwordHash }: Credential): Caller | undefined {
+    const isCurrent = passwordHash === undefined || this.#auth.user(username)?.password.equals(passwordHash) === true
     return isCurrent ? { username, revision: this.#auth.revision } : undefined
   }
 
@@ -153,20 +160,12 @@ export class Access implements AuthPort {
     if (caller === undefined) return undefined
     const identity = this.findIdentity(caller.username)
     if (identity === undefined) throw new RequestError('PermissionDenied')
-    return identity
+    return readToken(call) === undefined ? { ...identity, passwordHash: undefined } : identity
   }
 
   findIdentity(username: string): Identity | undefined {
     const user = this.#auth.user(username)
-    if (user === undefined) return undefined
-    const ranges = this.#auth.readable({ username, revision: this.#auth.revision })
-    return {
-      username,
-      passwordHash: user.password,
-      readable:
-        typeof ranges === 'string' ? [] : ranges.map(({ from, to }) => ({ read: from, rangeEnd: to ?? openEnd })),
-      isAdmin: this.#auth.hasRole(username, rootName),
-    }
+    return user && { username, passwordHash: user.password, isAdmin: this.#auth.hasRole(username, rootName) }
   }
 
   recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined {
@@ -195,7 +194,26 @@ export class Access implements AuthPort {
     return toPromise(this.#options.linearize)
   }
 
+  /** See `BoundedBarrier.wait`. */
+  tryToCatchUp(): Promise<void> | undefined {
+    return this.#options.barrier.wait()
+  }
+
+  /**
+   * True if authentication is enabled, or if one command that this member has yet to apply could have enabled it. In the
+   * second case, only administrative requests catch up, because nothing could undo them.
+   */
+  #mayBeEnabled(isAdministrative: boolean): boolean {
+    return this.#auth.enabled || (isAdministrative && this.#auth.hasRole(rootName, rootName))
+  }
+
   // --- Requests ---
+
+  /** True if the command can only be judged after a read index. */
+  mustCatchUp(request: CommandRequest, call: Call): boolean {
+    if (rejectsOutdatedCaller(request) || call.isCleanup || call.isTrusted) return false
+    return this.#mayBeEnabled(rulesOf(request).proposer === 'root')
+  }
 
   /**
    * Decides whether a command may be proposed. Propose it in the same turn, before users or roles can change.
@@ -203,7 +221,7 @@ export class Access implements AuthPort {
    */
   judgeCommand(request: CommandRequest, call: Call, hasCaughtUp: boolean): CommandVerdict {
     if (hasCaughtUp) return this.#checkCommand(request, call)
-    if (this.isTokenAhead(call)) return 'catchUp'
+    if (this.isTokenAhead(call) || this.mustCatchUp(request, call)) return 'catchUp'
     const verdict = this.#checkCommand(request, call)
     return typeof verdict === 'object' ? verdict : 'catchUp'
   }
@@ -260,14 +278,6 @@ export class Access implements AuthPort {
     return this.#read(call, (caller) => checkTxnPermission(this.#options, caller, request), get, discard)
   }
 
-  async *rangeStream<T>(call: Call, { key, rangeEnd }: KeyRange, get: () => AsyncIterable<T>): AsyncGenerator<T> {
-    if (this.isTokenAhead(call)) await this.#catchUp()
-    const caller = this.#identifyCaller(call)
-    throwIfFailed(this.#auth.checkRangeAccess(caller, 'read', key, rangeEnd))
-    yield* get()
-    throwIfFailed(this.#checkAuthRevision(caller))
-  }
-
   /**
    * Returns the key ranges that the caller may read. Call `authorize` first.
    * @throws RequestError if there are none
@@ -307,16 +317,23 @@ export class Access implements AuthPort {
       : undefined
   }
 
-  authorize(call: Call, need: RequiredPermission): RequestError | undefined | Promise<RequestError | undefined> {
-    if (!this.#auth.enabled) return undefined
-    if (!this.isTokenAhead(call)) return this.#authorizeNow(call, need)
-    return this.#catchUp().then(
+  authorize(call: Call, need: RequiredPermission, freshness: Freshness = 'recent'): ReturnType<AuthPort['authorize']> {
+    if (!this.#mayBeEnabled(need === 'admin')) return undefined
+    const caughtUp = this.#catchUpFor(call, freshness)
+    if (caughtUp === undefined) return this.#authorizeNow(call, need)
+    return caughtUp.then(
       () => this.#authorizeNow(call, need),
       (error: unknown) => {
         if (error instanceof RequestError) return error
         throw error
       },
     )
+  }
+
+  #catchUpFor(call: Call, freshness: Freshness): Promise<void> | undefined {
+    if (call.isTrusted) return undefined
+    if (this.#auth.enabled && (freshness === 'current' || this.isTokenAhead(call))) return this.#catchUp()
+    return freshness === 'local' ? undefined : this.tryToCatchUp()
   }
 
   #authorizeNow(call: Call, need: RequiredPermission): RequestError | undefined {
@@ -336,24 +353,37 @@ export class Access implements AuthPort {
   }
 
   /** @throws RequestError unless the caller has the permission in `need` */
-  async require(call: Call, need: RequiredPermission): Promise<void> {
-    const rejection = await this.authorize(call, need)
+  async require(call: Call, need: RequiredPermission, freshness?: Freshness): Promise<void> {
+    const rejection = await this.authorize(call, need, freshness)
     if (rejection !== undefined) throw rejection
   }
 
   /**
-   * Runs `operation` if the caller may read or write all keys of a lease. A read fails if permissions change while it
-   * runs.
+   * Checks a renewal against local state, and returns what the leader needs for `checkRenewal`. Returns undefined if
+   * authentication has been disabled.
+   * @throws RequestError
    */
-  async withLease<T>(call: Call, id: bigint, access: 'read' | 'write', operation: () => Promise<T>): Promise<T> {
-    const { revision } = this.#auth
-    await this.require(call, 'authenticated')
-    throwIfFailed(checkLeasePermission(this.#options, this.#identifyCaller(call), id, access))
-    const response = await operation()
-    if (access === 'read' && this.#auth.enabled && this.#auth.revision !== revision) {
-      throw new RequestError('AuthOldRevision')
-    }
-    return response
+  async authorizeRenewal(call: Call, id: bigint): Promise<Credential | undefined> {
+    await this.require(call, 'authenticated', 'local')
+    const caller = this.#identifyCaller(call)
+    throwIfFailed(checkLeasePermission(this.#options, caller, id, 'write'))
+    if (caller === undefined) return undefined
+    const { username } = caller
+    return { username, passwordHash: readToken(call) === undefined ? undefined : this.#auth.user(username)?.password }
+  }
+
+  /** Returns the reason if the caller, whom any member may have identified, may not renew the lease. */
+  checkRenewal(credential: Credential, id: bigint): 'InvalidAuthToken' | 'PermissionDenied' | undefined {
+    if (!this.#auth.enabled) return undefined
+    const caller = this.#confirmIdentity(credential)
+    if (caller === undefined) return 'InvalidAuthToken'
+    return checkLeasePermission(this.#options, caller, id, 'write') === undefined ? undefined : 'PermissionDenied'
+  }
+
+  /** @throws RequestError unless the caller may read all these keys of a lease */
+  checkLeaseKeys(call: Call, keys: readonly string[]): void {
+    const leases = { everyKey: (_: bigint, isAllowed: (key: string) => boolean) => keys.every(isAllowed) }
+    throwIfFailed(checkLeasePermission({ auth: this.#auth, leases }, this.#identifyCaller(call), 0n, 'read'))
   }
 
   /** @throws RequestError unless the caller may read all keys of all these leases */
@@ -400,11 +430,7 @@ export class Access implements AuthPort {
 
   async hashPassword(password: string, call: Call): Promise<string> {
     // Hashing is expensive, so it is only done for callers who may store the result.
-    const rejection = await this.authorize(call, 'admin')
-    if (rejection !== undefined) {
-      await this.#catchUp()
-      await this.require(call, 'admin')
-    }
+    if ((await this.authorize(call, 'admin', 'local')) !== undefined) await this.require(call, 'admin', 'current')
     const hash = await this.#options.passwords.hash(password, this.#requesterOf(call))
     return Buffer.from(hash).toString('base64')
   }
@@ -479,9 +505,11 @@ export class Access implements AuthPort {
 
   /** Called on every member after a command about users or roles is applied. */
   onApplied(request: CommandRequest, index: number): void {
-    const { tokens, logger } = this.#options
+    const { tokens, logger, changes } = this.#options
     const line = authLogLine(request)
     if (line !== undefined) logger.info(line.msg, line.fields)
+    const change = isUserChange(request) ? describeAccessChange(this.#auth, request) : undefined
+    if (change !== undefined) changes.publish(change)
     switch (request.case) {
       case 'authenticate': {
         const { name, simpleToken } = request.value
@@ -506,6 +534,12 @@ export class Access implements AuthPort {
     logger.info("copied the source's users and roles", { 'auth-enabled': enabled, 'auth-revision': revision })
     if (!enabled) tokens.invalidateAll()
     for (const name of outdatedUsers) tokens.invalidateUser(name)
+    this.onStateReplaced()
+  }
+
+  /** Called when clients begin to see users and roles that no single command has led to, such as a snapshot's. */
+  onStateReplaced(): void {
+    this.#options.changes.publish(changeOfAllUsers)
   }
 
   /** Removes expired tokens. Call about once a second. */

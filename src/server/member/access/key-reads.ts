@@ -108,11 +108,8 @@ export class KeyReads implements KeysPort {
     return request
   }
 
-  rangeStream(request: RangeRequest, call: Call | undefined, control?: ReadControl): AsyncIterable<RangeResult> {
-    const { auth, store } = this.#machine
-    const read = (): AsyncIterable<RangeResult> =>
-      store.rangeStream(request, { targetBytes: this.#chunkBytes, control })
-    return auth.enabled && call !== undefined ? this.#auth.rangeStream(call, request, read) : read()
+  rangeStream(request: RangeRequest, control?: ReadControl): AsyncIterable<RangeResult> {
+    return this.#machine.store.rangeStream(request, { targetBytes: this.#chunkBytes, control })
   }
 
   openKeyspaceReader(call: Call, throwIfCancelled: () => void): KeyspaceReader {

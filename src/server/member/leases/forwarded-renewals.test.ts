@@ -16,8 +16,9 @@ function setUp() {
     []
   const steps: (() => void)[] = []
   const renewals = new ForwardedRenewals({
-    callLeader: (ids) =>
+    callLeader: (batch) =>
       new Promise((resolve, reject) => {
+        const ids = batch.map(({ id }) => id)
         const answer = async () => resolve(await handleRenewalBatch(ids, lessor, new SimulatedClock()))
         calls.push({ ids: ids.length, answer, fail: reject })
       }),

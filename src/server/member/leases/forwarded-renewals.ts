@@ -3,13 +3,15 @@
  * share the next call, so ten thousand clients cost the leader about one call per millisecond instead of ten thousand
  * per second.
  *
- * The response has the TTLs in the order of the request's IDs: 0 for an unknown lease, and -1 to renew it separately.
+ * The response has the TTLs in the order of the request's IDs: 0 for an unknown lease, -1 to renew it separately, and
+ * one of `denialTtls` if the caller may not renew it.
  *
  * Renewing an expired lease blocks until the lease is revoked, and a few other renewals wait for the leader's disk. To
  * avoid delaying the batch, such a lease is retried in a separate call.
  */
 
 import { assertCount } from '../../../base/bookkeeping.ts'
+import type { Renewal } from '../../../consensus/peer/call-messages.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Lessor } from './lessor.ts'
 
@@ -20,11 +22,11 @@ const batchMax = 2000
 /** Two calls can be in flight while the next batch accumulates. */
 const callsInFlight = 2
 export const renewSeparatelyTtl = -1
+export const denialTtls = { PermissionDenied: -2, InvalidAuthToken: -3 } as const
 
-type CallLeader = (ids: readonly bigint[]) => Promise<readonly bigint[]>
+type CallLeader = (renewals: readonly Renewal[]) => Promise<readonly bigint[]>
 
-interface PendingRenewal {
-  readonly id: bigint
+interface PendingRenewal extends Renewal {
   readonly resolve: (seconds: number) => void
   readonly reject: (error: unknown) => void
 }
@@ -43,12 +45,11 @@ export class ForwardedRenewals {
   }
 
   /**
-   * Returns the renewed TTL in seconds, 0 if the lease does not exist, or `renewSeparatelyTtl` if it must be renewed in a
-   * separate call. Rejects if the call fails.
+   * Returns the renewed TTL in seconds, or one of the special values above. Rejects if the call fails.
    */
-  renew(id: bigint): Promise<number> {
+  renew(id: bigint, caller?: Renewal['caller']): Promise<number> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ id, resolve, reject })
+      this.#waiting.push({ id, caller, resolve, reject })
       this.#schedule()
     })
   }
@@ -72,7 +73,7 @@ export class ForwardedRenewals {
       batch.forEach(finish)
       this.#schedule()
     }
-    this.#callLeader(batch.map(({ id }) => id)).then(
+    this.#callLeader(batch).then(
       (seconds) => {
         settle(({ resolve, reject }, i) => {
           const ttl = seconds[i]

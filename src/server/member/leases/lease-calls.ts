@@ -1,14 +1,18 @@
 /**
  * Handles lease renewals and TTL queries on any member. The primary (the leader's lessor) serves them, and other
- * members forward to it.
+ * members forward to it. A renewal carries its caller, so that the leader judges it by the current users and roles without
+ * a further round trip.
  */
 
+import { defined } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { hasReason, type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import type { Renewal } from '../../../consensus/peer/call-messages.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
+import type { Access } from '../access/access.ts'
 import { limits } from '../limits.ts'
 import type { Leadership } from '../members/leadership.ts'
-import { ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
+import { denialTtls, ForwardedRenewals, handleRenewalBatch, renewSeparatelyTtl } from './forwarded-renewals.ts'
 import type { Lessor, LessorOptions } from './lessor.ts'
 
 /** After these errors, the call is retried as soon as the leader changes, or after `retryMs`. */
@@ -18,6 +22,10 @@ const retryMs = 50
 export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {
   /** Whether clients may know of writes that this leader has not applied, and that change the response to a TTL query. */
   readonly mayHaveUnappliedWrites: (id: bigint, withKeys: boolean) => boolean
+  readonly auth: Pick<Access, 'checkRenewal'>
+  /** Returns a promise if clients may know of a change of users or roles that this leader has not applied. */
+  readonly catchUpWithUsers: () => Promise<void> | undefined
+  readonly term: () => number
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
@@ -30,22 +38,48 @@ export class LeaseCalls {
   readonly #options: LeaseCallsOptions
   readonly #renewals: ForwardedRenewals
   #separateRenewals = 0
+  /** A term whose leader is of release 0.8, and cannot judge renewals. This member's own check then decides. */
+  #termWithoutJudge: number | undefined
 
   constructor(options: LeaseCallsOptions) {
     this.#options = options
     this.#renewals = new ForwardedRenewals({
-      callLeader: (ids) => options.leadership.callLeader('leaseRenewMany', ids),
+      callLeader: (renewals) => this.#forward(renewals),
       soon: setImmediate,
     })
   }
 
-  renew(id: bigint): ReturnType<LeasesPort['renew']> {
-    const { lessor, leadership } = this.#options
+  /** @param caller undefined while authentication is off */
+  renew(id: bigint, caller?: Renewal['caller']): ReturnType<LeasesPort['renew']> {
+    const { auth, lessor, leadership, catchUpWithUsers } = this.#options
     return this.#retryOnLeaderChange(async () => {
-      if (leadership.isLeader) return { ttlSeconds: await lessor.renew(id) }
-      const ttlSeconds = await this.#renewals.renew(id)
+      if (leadership.isLeader) {
+        if (caller !== undefined) {
+          await catchUpWithUsers()
+          throwIfFailed(auth.checkRenewal(caller, id))
+        }
+        return { ttlSeconds: await lessor.renew(id) }
+      }
+      const ttlSeconds = await this.#renewals.renew(id, caller)
+      if (ttlSeconds === denialTtls.PermissionDenied) throw new RequestError('PermissionDenied')
+      if (ttlSeconds === denialTtls.InvalidAuthToken) throw new RequestError('InvalidAuthToken')
       return { ttlSeconds: ttlSeconds === renewSeparatelyTtl ? await this.#renewSeparately(id) : ttlSeconds }
     })
+  }
+
+  async #forward(renewals: readonly Renewal[]): Promise<readonly bigint[]> {
+    const { leadership } = this.#options
+    const term = this.#options.term()
+    if (term !== this.#termWithoutJudge && renewals.some(({ caller }) => caller !== undefined)) {
+      try {
+        return await leadership.callLeader('leaseRenewAs', renewals)
+      } catch (error) {
+        if (!hasReason(error, 'UnknownMethod')) throw error
+        this.#termWithoutJudge = term
+      }
+    }
+    const ids = renewals.map(({ id }) => id)
+    return leadership.callLeader('leaseRenewMany', ids)
   }
 
   /** These calls can block for long, so they leave half of the peer calls to the batches. The excess is retried. */
@@ -89,6 +123,19 @@ export class LeaseCalls {
   /** Serves a batch of renewals that another member forwarded. */
   localRenewBatch(ids: readonly bigint[]): Promise<bigint[]> {
     return handleRenewalBatch(ids, this.#options.lessor, this.#options.clock)
+  }
+
+  /** Like `localRenewBatch`, for renewals that carry their callers. */
+  async judgeAndRenewBatch(renewals: readonly Renewal[]): Promise<bigint[]> {
+    const { auth, leadership, catchUpWithUsers } = this.#options
+    if (!leadership.isLeader) throw new RequestError('NoLeader')
+    await catchUpWithUsers()
+    const denials = renewals.map(({ id, caller }) => caller && auth.checkRenewal(caller, id))
+    const ttls = await this.localRenewBatch(renewals.filter((_, i) => denials[i] === undefined).map(({ id }) => id))
+    let next = 0
+    return denials.map((denial) =>
+      denial === undefined ? defined(ttls[next++], 'each renewal has a result') : BigInt(denialTtls[denial]),
+    )
   }
 
   /**

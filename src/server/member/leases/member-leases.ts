@@ -1,3 +1,4 @@
+import { hasReason } from '../../../base/errors.ts'
 import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
@@ -97,6 +98,13 @@ export class MemberLeases implements LeasesPort {
     this.calls = new LeaseCalls({
       clock,
       leases: machine.leases,
+      auth,
+      // A replica's users change only with its copied data, which this check would have to decode.
+      catchUpWithUsers: () =>
+        source() === undefined && (appliesEarlierTerm() || revokes.hasUserChange(consensus.term))
+          ? auth.tryToCatchUp()
+          : undefined,
+      term: () => consensus.term,
       lessor: this.lessor,
       leadership,
       requestTimeoutMs: memberRequestTimeoutMs(parts),
@@ -140,22 +148,30 @@ export class MemberLeases implements LeasesPort {
   }
 
   #renew(id: bigint, call: Call): ReturnType<LeasesPort['renew']> {
-    const renew = (): ReturnType<LeasesPort['renew']> => this.calls.renew(id)
-    return this.#auth.enabled ? this.#auth.withLease(call, id, 'write', renew) : renew()
+    return this.#auth.enabled ? this.#renewAsUser(id, call) : this.calls.renew(id)
+  }
+
+  /** A denial may only mean that this member lacks a grant or a new password, so it catches up and tries once more. */
+  async #renewAsUser(id: bigint, call: Call): ReturnType<LeasesPort['renew']> {
+    const renew = async (): ReturnType<LeasesPort['renew']> =>
+      this.calls.renew(id, await this.#auth.authorizeRenewal(call, id))
+    try {
+      return await renew()
+    } catch (error) {
+      if (!hasReason(error, 'PermissionDenied', 'InvalidAuthToken', 'UserEmpty')) throw error
+      await this.#auth.tryToCatchUp()
+      return renew()
+    }
   }
 
   async timeToLive(id: bigint, withKeys: boolean, call: Call): Promise<LeaseTimeToLive | undefined> {
-    const query = () => this.calls.timeToLive(id, withKeys)
-    if (!this.#auth.enabled) return query()
-    if (withKeys) {
-      const lease = await this.#auth.withLease(call, id, 'read', query)
-      // On a replica the keys come from the source. `withLease` has checked only those that are already copied here.
-      const unchecked = this.#source() === undefined ? [] : (lease?.keys ?? [])
-      for (const key of unchecked) await this.#auth.require(call, { read: key, rangeEnd: '' })
-      return lease
-    }
-    await this.#auth.require(call, 'authenticated')
-    return query()
+    if (this.#auth.enabled) await this.#auth.require(call, 'authenticated')
+    // This spares the leader a list that would be withheld.
+    if (this.#auth.enabled && withKeys) this.#auth.checkLeases(call, [id])
+    const lease = await this.calls.timeToLive(id, withKeys)
+    // The keys come from the leader or a replica's source, which may have more of them than this member.
+    if (this.#auth.enabled && withKeys) this.#auth.checkLeaseKeys(call, lease?.keys ?? [])
+    return lease
   }
 
   async ids(call: Call): Promise<readonly bigint[]> {

@@ -1,5 +1,5 @@
 /**
- * Finds the lease revokes that other members may have applied ahead of this leader.
+ * Finds the lease revokes, and the changes of users or roles, that other members may have applied ahead of this leader.
  *
  * A leader applies an entry only once its own disk has it, whereas followers can commit and acknowledge the entry without
  * that disk. The leader must not renew a lease whose revoke a client has seen. Waiting until everything is applied would
@@ -7,7 +7,8 @@
  * revoked leases.
  */
 import type { Entry } from '../../../consensus/raft/entry.ts'
-import { readRevokedLease } from '../loop/command-prefix.ts'
+import { readControlCommand, readRevokedLease } from '../loop/command-prefix.ts'
+import { isUserChange } from '../state/command-table.ts'
 
 export interface LeaderLog {
   readonly appliedIndex: () => number
@@ -20,6 +21,7 @@ export class UnappliedRevokes {
   readonly #log: LeaderLog
   /** The index of each lease's last revoke, in ascending order. */
   readonly #indexes = new Map<bigint, number>()
+  #userChangeIndex = 0
   #scannedIndex = 0
   #term = 0
 
@@ -29,10 +31,21 @@ export class UnappliedRevokes {
 
   /** @param term the term in which this member leads. Each entry is read at most once per term. */
   has(id: bigint, term: number): boolean {
+    this.#update(term)
+    return this.#indexes.has(id)
+  }
+
+  hasUserChange(term: number): boolean {
+    this.#update(term)
+    return this.#userChangeIndex > this.#log.appliedIndex()
+  }
+
+  #update(term: number): void {
     const appliedIndex = this.#log.appliedIndex()
     if (term !== this.#term) {
       this.#term = term
       this.#scannedIndex = 0
+      this.#userChangeIndex = 0
       this.#indexes.clear()
     }
     for (const [revoked, index] of this.#indexes) {
@@ -40,14 +53,16 @@ export class UnappliedRevokes {
       this.#indexes.delete(revoked)
     }
     this.#scan(Math.max(this.#scannedIndex, appliedIndex) + 1, this.#log.visibleIndex())
-    return this.#indexes.has(id)
   }
 
   #scan(from: number, last: number): void {
     for (let index = from; index <= last; index++) {
       const entry = this.#log.entry(index)
-      const id = entry?.type === 'normal' ? readRevokedLease(entry.data) : undefined
       this.#scannedIndex = index
+      if (entry?.type !== 'normal') continue
+      const control = readControlCommand(entry.data)
+      if (control !== undefined && isUserChange(control)) this.#userChangeIndex = index
+      const id = readRevokedLease(entry.data)
       if (id === undefined) continue
       this.#indexes.delete(id)
       this.#indexes.set(id, index)

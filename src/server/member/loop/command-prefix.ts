@@ -121,6 +121,11 @@ export function readRevokedLease(data: Buffer): bigint | undefined {
   return request?.case === 'leaseRevoke' ? request.value.id : undefined
 }
 
+/** Returns a command that is not about keys or leases, or undefined without decoding one that is. Only those have one-byte tags. */
+export function readControlCommand(data: Buffer): Command['request'] {
+  return (data[prefixBytes(data)] ?? 0) < 0x80 ? undefined : decodeCommandBody(data).request
+}
+
 const publicationTag = [0xaa, 0x51]
 
 /** Returns the request that publishes a member, or undefined without decoding any other command. */

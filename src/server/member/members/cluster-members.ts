@@ -84,22 +84,22 @@ export class ClusterMembers implements ClusterPort {
   ): ReturnType<ClusterPort['addMember']> {
     // As in etcd, invalid URLs are reported before permissions are checked.
     throwIfFailed(checkPeerUrls(peerUrls.map((url) => url.trim())))
-    if (call !== undefined) await this.#auth.require(call, 'admin')
+    if (call !== undefined) await this.#auth.require(call, 'admin', 'current')
     return this.#changer.add(peerUrls, isLearner)
   }
 
   async removeMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]> {
-    if (call !== undefined) await this.#auth.require(call, 'admin')
+    if (call !== undefined) await this.#auth.require(call, 'admin', 'current')
     return this.#changer.remove(id)
   }
 
   async updateMember(id: bigint, peerUrls: readonly string[], call: Call): Promise<readonly MemberInfo[]> {
-    await this.#auth.require(call, 'admin')
+    await this.#auth.require(call, 'admin', 'current')
     return (await this.changes.execute({ kind: MemberChangeKind.UPDATE, memberId: id, peerUrls })).members
   }
 
   async promoteMember(id: bigint, call: Call | undefined): Promise<readonly MemberInfo[]> {
-    if (call !== undefined) await this.#auth.require(call, 'admin')
+    if (call !== undefined) await this.#auth.require(call, 'admin', 'current')
     return this.#changer.promote(id)
   }
 

@@ -2,7 +2,13 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { type CallOf, isRelayed, type RequestInitOf, type ResponseOf } from '../../../consensus/peer/calls.ts'
+import {
+  type CallOf,
+  isRelayed,
+  isUnknownCall,
+  type RequestInitOf,
+  type ResponseOf,
+} from '../../../consensus/peer/calls.ts'
 import type { ConfState } from '../../../consensus/raft/conf-state.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors.ts'
@@ -168,7 +174,7 @@ export class Leadership {
   /**
    * Calls the current leader, and fails if the leader or the route to it changes meanwhile. An unreachable leader is
    * treated as no leader.
-   * @throws RequestError NoLeader, LeaderChanged, or the leader's error
+   * @throws RequestError NoLeader, LeaderChanged, UnknownMethod for a relayed call that the release lacks, or the leader's error
    */
   async callLeader<Name extends CallOf<'member'>>(
     name: Name,
@@ -186,6 +192,8 @@ export class Leadership {
       )
     } catch (error) {
       if (error instanceof RequestError) throw error
+      // Unlike the status 404, this error passes through a relay.
+      if (isRelayed(name) && isUnknownCall(error)) throw new RequestError('UnknownMethod', { cause: error })
       throw new RequestError('NoLeader', { cause: error })
     }
   }

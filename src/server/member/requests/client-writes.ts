@@ -134,7 +134,7 @@ export class ClientWrites {
   #proposeChecked(request: CommandRequest, call: Call, finish: Finish, span: Span | undefined): void {
     const { auth, router, machine } = this.#options
     const done = request.case === 'authRoleGrantPermission' ? this.#withGrantCompletion(request.value, finish) : finish
-    if (auth.enabled) this.#proposeIfAuthorized(request, call, done, span, false)
+    if (auth.enabled || auth.mustCatchUp(request, call)) this.#proposeIfAuthorized(request, call, done, span, false)
     else if (exceedsAuthRowLimit(machine.auth, request)) setImmediate(done, new RequestError('HoldsTooMuch'), undefined)
     else router.submit(request, done, undefined, span, call)
   }
@@ -151,10 +151,11 @@ export class ClientWrites {
     if (typeof verdict === 'object') router.submit(request, finish, verdict.caller, span, call)
     else if (verdict !== 'catchUp') finish(new RequestError(verdict), undefined)
     else {
-      consensus.linearize((error) => {
+      const retry: Finish = (error) => {
         if (error === undefined) this.#proposeIfAuthorized(request, call, finish, span, true)
         else finish(error, undefined)
-      })
+      }
+      consensus.linearize(retry, { deadlineMs: call.deadlineMs, call })
     }
   }
 

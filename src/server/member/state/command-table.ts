@@ -192,6 +192,19 @@ export function isDataWrite(request: CommandRequest): request is DataWrite {
   return rulesOf(request).changes === 'data'
 }
 
+export function isUserChange(request: CommandRequest): request is UserChange {
+  return rulesOf(request).changes === 'users'
+}
+
+/**
+ * True if applying the command rejects a caller who was identified before the latest change of users. The other commands
+ * check nothing then, or accept an old auth revision, so their proposer must know the current users.
+ */
+export function rejectsOutdatedCaller(request: CommandRequest): boolean {
+  const { proposer, changes } = rulesOf(request)
+  return proposer === 'anyone' && changes === 'data'
+}
+
 /** Returns the bytes that a command counts against the quota. */
 export function quotaCost(request: CommandRequest): number {
   const { growth } = rulesOf(request)

@@ -37,6 +37,8 @@ export class ClientView {
     this.current = member
     this.#hidden?.end()
     this.#hidden = undefined
+    // The streams must be judged by the new users before they get the new events.
+    if (earlier !== undefined) member.auth.onStateReplaced()
     earlier?.hub.moveStreamsTo(member.machine.hub)
     return true
   }

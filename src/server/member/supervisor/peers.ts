@@ -369,6 +369,7 @@ export class Peers implements PeerLink {
     return {
       leaseRenew: async ({ id }) => ({ id, ttl: await member().leases.lessor.renew(id) }),
       leaseRenewMany: (ids) => member().leases.calls.localRenewBatch(ids),
+      leaseRenewAs: (renewals) => member().leases.calls.judgeAndRenewBatch(renewals),
       leaseTimeToLive: async ({ id, keys: withKeys }) => {
         const found = await member().leases.calls.localTimeToLive(id, withKeys)
         const { remainingSeconds = -1, grantedSeconds = 0, keys = [] } = found ?? {}

@@ -13,7 +13,7 @@ import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts
 import { onlyCompares } from '../../../protocols/api/calls/txn-route.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
-import type { WatchMessage, WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { KeyRange, WatchMessage, WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
 import type { WatchRequest } from '../../../state/mvcc/watch/watcher.ts'
 import { eventKeyValue } from '../../../state/mvcc/write/copy-events.ts'
 import type { LocalCluster } from '../local-cluster.ts'
@@ -58,8 +58,8 @@ export class ProxiedKeys implements KeysPort {
   }
 
   /** etcd 3.5 and 3.6 cannot stream a range, so the result is one chunk. */
-  async *rangeStream(request: RangeRequest, call: Call | undefined): AsyncIterable<RangeResult> {
-    yield await this.range(request, call)
+  async *rangeStream(request: RangeRequest): AsyncIterable<RangeResult> {
+    yield await this.range(request, undefined)
   }
 
   /** The source cannot be explored through its public API, and the local copy is outdated. */
@@ -98,6 +98,9 @@ class ProxiedWatch implements WatchStream {
   #source: SourceWatch | undefined
   /** Requests that arrived before the source's stream was open. */
   readonly #unsent: WatchRequestInit[] = []
+  /** The ranges whose creation the source has yet to confirm, in order. */
+  readonly #requested: KeyRange[] = []
+  readonly #rangesById = new Map<number, KeyRange>()
   #onDrained: (() => void) | undefined
   #closed = false
 
@@ -110,11 +113,16 @@ class ProxiedWatch implements WatchStream {
 
   create({ noPut, noDelete, ...request }: WatchRequest): void {
     const filters = [...(noPut ? [FilterType.NOPUT] : []), ...(noDelete ? [FilterType.NODELETE] : [])]
+    this.#requested.push(request)
     this.#write({ requestUnion: { case: 'createRequest', value: { ...request, filters } } })
   }
 
   cancel(watchId: number): void {
     this.#write({ requestUnion: { case: 'cancelRequest', value: { watchId } } })
+  }
+
+  ranges(): Iterable<KeyRange> {
+    return [...this.#requested, ...this.#rangesById.values()]
   }
 
   requestProgress(): void {
@@ -144,7 +152,11 @@ class ProxiedWatch implements WatchStream {
     this.#source = source
     for (const request of this.#unsent.splice(0)) this.#write(request)
     while (!this.#closed) {
-      if (this.#sink.send(toWatchMessage(await source.read())) || this.#closed) continue
+      const message = toWatchMessage(await source.read())
+      const range = message.created ? this.#requested.shift() : undefined
+      if (message.canceled) this.#rangesById.delete(message.watchId)
+      else if (range !== undefined) this.#rangesById.set(message.watchId, range)
+      if (this.#sink.send(message) || this.#closed) continue
       await new Promise<void>((resolve) => {
         this.#onDrained = resolve
       })

@@ -1,0 +1,46 @@
+import type { Clock } from '../../../platform/io/clock.ts'
+import type { Finish } from '../loop/proposals.ts'
+
+export interface BoundedBarrierOptions {
+  readonly clock: Pick<Clock, 'setTimer'>
+  readonly electionTimeoutMs: number
+  readonly hasLeader: () => boolean
+  /** Concurrent calls share one read index request. */
+  readonly linearize: (finish: Finish) => void
+}
+
+/** A read barrier for requests that must also work without a quorum. A fault can delay them, but does not fail them. */
+export class BoundedBarrier {
+  readonly #options: BoundedBarrierOptions
+  /** The number of read index requests that are still open after an election timeout. */
+  #overdue = 0
+
+  constructor(options: BoundedBarrierOptions) {
+    this.#options = options
+  }
+
+  /**
+   * Resolves once this member has applied everything that is committed now, or after an election timeout. Returns
+   * undefined without a leader, and while an earlier wait is overdue: a client that creates its watches one by one would
+   * otherwise wait that long for each.
+   * @throws RequestError `Stopped`, because the member's state may since have been replaced
+   */
+  wait(): Promise<void> | undefined {
+    const { clock, electionTimeoutMs, hasLeader, linearize } = this.#options
+    if (this.#overdue > 0 || !hasLeader()) return undefined
+    return new Promise((resolve, reject) => {
+      let isOverdue = false
+      const timer = clock.setTimer(electionTimeoutMs, () => {
+        isOverdue = true
+        this.#overdue++
+        resolve()
+      })
+      linearize((error) => {
+        timer.cancel()
+        if (isOverdue) this.#overdue--
+        if (error?.reason === 'Stopped') reject(error)
+        else resolve()
+      })
+    })
+  }
+}

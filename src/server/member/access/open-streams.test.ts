@@ -1,0 +1,256 @@
+/** The rule of `stream-access.ts`, with a real auth store, key store and watch hub. A test decides what each batch holds. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
+import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
+import { errorTable } from '../../../base/errors.ts'
+import { PermissionType } from '../../../generated/authpb/auth.ts'
+import { WatchRequest, type WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
+import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { watchHandlers } from '../../../protocols/api/services/watch.ts'
+import { AuthStore } from '../../../state/auth/auth-store.ts'
+import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
+import { defaultLevel } from '../../../state/cluster/protocol-level.ts'
+import { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
+import { RowCounter } from '../../../storage/engine/applied.ts'
+import type { Finish } from '../loop/proposals.ts'
+import { applyAuthCommand } from '../state/auth-commands.ts'
+import type { UserChange } from '../state/command-table.ts'
+import { Access, type AccessOptions } from './access.ts'
+import { BoundedBarrier } from './bounded-barrier.ts'
+
+const { READ, WRITE, READWRITE } = PermissionType
+const electionTimeoutMs = 1_000
+
+/** A change of users or roles, or the key of a put. */
+type Step = UserChange | string
+
+const enable: Step = { case: 'authEnable', value: {} }
+const addUser = (name: string): Step => ({
+  case: 'authUserAdd',
+  value: { name, password: '', hashedPassword: btoa('old'), options: undefined },
+})
+const grantRole = (user: string, role: string): Step => ({ case: 'authUserGrantRole', value: { user, role } })
+const grant = (key: string, permType: PermissionType): Step => ({
+  case: 'authRoleGrantPermission',
+  value: { name: 'r', perm: { key, rangeEnd: '', permType } },
+})
+const revoke = (key: string): Step => ({ case: 'authRoleRevokePermission', value: { role: 'r', key, rangeEnd: '' } })
+const deleteAnn: Step = { case: 'authUserDelete', value: { name: 'ann' } }
+const newPassword: Step = {
+  case: 'authUserChangePassword',
+  value: { name: 'ann', password: '', hashedPassword: btoa('new') },
+}
+
+/** Runs the event loop long enough for the hub to send what it can. */
+async function settle(): Promise<void> {
+  for (let i = 0; i < 20; i++) await new Promise(setImmediate)
+}
+
+/** A member on which ann may read and write the keys `a` and `b`. */
+async function startMember({ isEnabled = true } = {}) {
+  const { store } = await TestStore.open()
+  const hub = new WatchHub(store, { fragmentBytes: 1_000_000, onFailure: assert.ifError })
+  const clock = new SimulatedClock()
+  const auth = new AuthStore(new RowCounter())
+  const tokens = new SimpleTokens(60, () => 0)
+  const backend = fakeMemberPort({ openWatch: (sink) => hub.open(sink) })
+  /** While `isHeld`, read barriers wait in `held`. */
+  const leader = { isKnown: true, isHeld: false, held: [] as Finish[] }
+  const linearize = (finish: Finish): void => {
+    if (leader.isHeld) leader.held.push(finish)
+    else setImmediate(finish, undefined, undefined)
+  }
+  const access = new Access({
+    auth,
+    tokens,
+    clock,
+    clientCertAuth: true,
+    logger: silentLogger,
+    appliedIndex: () => 1,
+    changes: backend.resources.accessChanges,
+    barrier: new BoundedBarrier({ clock, electionTimeoutMs, hasLeader: () => leader.isKnown, linearize }),
+  } as unknown as AccessOptions)
+  Object.defineProperties(backend, { auth: { value: access }, revision: { get: () => store.revision } })
+
+  const apply = async (...batch: Step[]): Promise<void> => {
+    for (const step of batch) {
+      if (typeof step === 'string') assert.ok(store.applyPut(putOf(step, 'v')).ok)
+      else {
+        assert.equal(applyAuthCommand(auth, step, defaultLevel), undefined)
+        access.onApplied(step, 1)
+      }
+    }
+    hub.flush()
+    await settle()
+  }
+  await apply(addUser('root'), grantRole('root', 'root'), addUser('ann'), { case: 'authRoleAdd', value: { name: 'r' } })
+  await apply(grant('a', READWRITE), grant('b', READWRITE), grantRole('ann', 'r'), ...(isEnabled ? [enable] : []))
+
+  const watch = async (credential: 'token' | 'certificate' | 'none', ...keys: string[]) => {
+    const login = { user: 'ann', prefix: 'x', index: 1, revision: auth.revision }
+    tokens.recordLogin(login, { monotonicMs: clock.monotonicMs(), wallMs: 0 })
+    const stream = new FakeStream<WatchRequest, WatchResponseInit>(
+      credential === 'token' ? { token: tokens.issue(login) } : {},
+    )
+    if (credential === 'certificate') Object.assign(stream, { commonName: 'ann' })
+    watchHandlers(backend, new FakeTimers()).watch(stream)
+    const create = (key: string): void =>
+      stream.send(
+        WatchRequest.create({ requestUnion: { case: 'createRequest', value: { key, progressNotify: true } } }),
+      )
+    for (const key of keys) create(key)
+    await settle()
+    const outcome = () => ({
+      keys: stream.written.flatMap(({ events = [] }) => events.map(({ kv }) => kv?.key)),
+      status: stream.failure?.message,
+    })
+    return { stream, create, outcome }
+  }
+  const catchUp = async (): Promise<void> => {
+    for (const finish of leader.held.splice(0)) finish(undefined, undefined)
+    await settle()
+  }
+  return { apply, watch, clock, leader, catchUp, store }
+}
+
+const retryable = errorTable.AccessChanged.text
+const denied = errorTable.PermissionDenied.text
+const recreate = [deleteAnn, addUser('ann'), grantRole('ann', 'r')]
+
+/** The status with which a change ends a watch of `a`, for a token and for a certificate. */
+const changes: Readonly<Record<string, readonly [Step[], string | undefined, string | undefined]>> = {
+  'a revoked permission': [[revoke('a')], retryable, retryable],
+  'a permission that is lowered to write': [[grant('a', WRITE)], retryable, retryable],
+  'a revoked role': [[{ case: 'authUserRevokeRole', value: { name: 'ann', role: 'r' } }], retryable, retryable],
+  'a deleted role': [[{ case: 'authRoleDelete', value: { role: 'r' } }], retryable, retryable],
+  'a permission that returns after a write': [[revoke('a'), 'a', grant('a', READ)], retryable, retryable],
+  'a deleted user': [[deleteAnn], denied, denied],
+  'a recreated user': [recreate, denied, denied],
+  'a new password': [[newPassword], retryable, undefined],
+  'a new password while authentication is off': [
+    [{ case: 'authDisable', value: {} }, newPassword, enable],
+    retryable,
+    undefined,
+  ],
+  'the loss of another range': [[revoke('b')], undefined, undefined],
+  'a permission that is lowered to read': [[grant('a', READ)], undefined, undefined],
+  'a permission that is lowered in two entries': [[revoke('a'), grant('a', READ)], undefined, undefined],
+  'the deletion of another user': [
+    [addUser('bob'), { case: 'authUserDelete', value: { name: 'bob' } }],
+    undefined,
+    undefined,
+  ],
+}
+
+for (const [name, [steps, ...statuses]] of Object.entries(changes)) {
+  test(`a write in the same batch reaches only the watches that outlive ${name}`, async () => {
+    const { apply, watch } = await startMember()
+    const watches = [await watch('token', 'a'), await watch('certificate', 'a')]
+    await apply(...steps, 'a')
+    assert.deepEqual(
+      watches.map(({ outcome }) => outcome()),
+      statuses.map((status) => ({ keys: status === undefined ? ['a'] : [], status })),
+    )
+  })
+}
+
+test('enabling authentication ends every stream but those whose certificate may read their ranges', async () => {
+  const { apply, watch } = await startMember({ isEnabled: false })
+  const ended = [
+    await watch('none', 'a'),
+    await watch('none'),
+    await watch('token', 'a'),
+    await watch('certificate', 'a', 'c'),
+  ]
+  const certified = await watch('certificate', 'a')
+  await apply(enable, 'a')
+  for (const { outcome } of ended) assert.deepEqual(outcome(), { keys: [], status: retryable })
+  assert.deepEqual(certified.outcome(), { keys: ['a'], status: undefined })
+  await apply(deleteAnn, 'a')
+  assert.deepEqual(certified.outcome(), { keys: ['a'], status: denied })
+})
+
+test('an expired token and the range of a canceled watch do not end a stream', async () => {
+  const { apply, watch, clock } = await startMember()
+  const { stream, outcome } = await watch('token', 'a', 'b')
+  stream.send(WatchRequest.create({ requestUnion: { case: 'cancelRequest', value: { watchId: 1 } } }))
+  clock.advance(61_000)
+  await apply(revoke('b'), 'a')
+  assert.deepEqual(outcome(), { keys: ['a'], status: undefined })
+})
+
+test('each watch learns a position from which it resumes without a lost event', async () => {
+  const { apply, watch, store } = await startMember()
+  const { stream } = await watch('token', 'a', 'b')
+  await apply('other')
+  const before = store.revision
+  await apply('a', newPassword, 'a')
+  const positions = stream.written
+    .slice(2)
+    .map(({ watchId, header, events }) => [watchId, header?.revision, events?.length])
+  assert.deepEqual(positions, [
+    [0, before, 0],
+    [1, before + 2, 0],
+  ])
+})
+
+test('a stream that is full ends without the events that wait for it', async () => {
+  const { apply, watch } = await startMember()
+  const { stream, outcome } = await watch('token', 'a')
+  stream.roomFor = 0
+  await apply('a')
+  await apply('a', revoke('a'), 'a')
+  stream.drain()
+  await settle()
+  assert.deepEqual(outcome(), { keys: ['a'], status: retryable })
+})
+
+test('the creations of a stream wait together, and are judged by what the member then knows', async () => {
+  const { apply, watch, leader, catchUp } = await startMember()
+  leader.isHeld = true
+  const { stream } = await watch('token', 'a', 'c', 'b')
+  assert.deepEqual([stream.written.length, leader.held.length], [0, 3])
+  await apply(revoke('a'), grant('c', READ))
+  await catchUp()
+  assert.deepEqual(
+    stream.written.map(({ canceled }) => canceled),
+    [true, false, false],
+  )
+})
+
+test('a stream stops reading while many creations wait, and then serves all in order', async () => {
+  const { watch, leader, catchUp } = await startMember()
+  leader.isHeld = true
+  const { stream } = await watch('token', ...Array<string>(2_500).fill('a'))
+  assert.ok(stream.paused && leader.held.length < 2_500)
+  while (leader.held.length > 0) await catchUp()
+  assert.deepEqual(
+    stream.written.map(({ watchId }) => watchId),
+    [...Array(2_500).keys()],
+  )
+})
+
+test('local state decides without a leader, after an election timeout, and until that wait is over', async () => {
+  const { watch, leader, clock, catchUp } = await startMember()
+  Object.assign(leader, { isKnown: false, isHeld: true })
+  const { stream, create } = await watch('token', 'a')
+  const createdAfter = async (act: () => unknown): Promise<number> => {
+    await act()
+    await settle()
+    return stream.written.length
+  }
+  leader.isKnown = true
+  assert.equal(await createdAfter(() => create('a')), 1)
+  assert.equal(await createdAfter(() => clock.advance(electionTimeoutMs)), 2)
+  assert.equal(await createdAfter(() => create('a')), 3)
+  await catchUp()
+  assert.equal(await createdAfter(() => create('a')), 3)
+})
+
+test('no watch waits while authentication is off', async () => {
+  const { watch, leader } = await startMember({ isEnabled: false })
+  leader.isHeld = true
+  assert.equal((await watch('none', 'a')).stream.written.length, 1)
+})
