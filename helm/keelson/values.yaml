@@ -1,4 +1,5 @@
 # README.md describes every value. It is generated from values.schema.json.
+# A feature whose switch is '' is off, and the chart then rejects that feature's other values. With an explicit false or off, they may stay.
 global:
   imageRegistry: ''
   imagePullSecrets: []
@@ -115,11 +116,11 @@ lifecycle:
 
 tls:
   peer:
-    mode: auto # or certManager, secret, off; without TLS, anyone who can read NAME-lifecycle or alter traffic controls the cluster
+    mode: '' # auto (if empty), certManager, secret or off; without TLS, anyone who can read NAME-lifecycle or alter traffic controls the cluster
     existingSecret: ''
     transition: false # an intermediate step between off and another mode
   client:
-    mode: 'off'
+    mode: '' # off (if empty), auto, certManager or secret
     existingSecret: ''
     requireCertificate: false
     transition: false # serve with and without TLS while clients switch
@@ -134,7 +135,7 @@ tls:
     renewBefore: 720h
 
 auth:
-  enabled: false
+  enabled: ''
   existingSecret: '' # root's `password`; if empty, the controller generates NAME-root
   users: {} # shop: { permissions: [{ prefix: /shop/, access: readwrite }] }
   roles: {}
@@ -152,7 +153,7 @@ tracing:
   samplingPerMillion: 10000
 logLevel: info
 auditLog:
-  enabled: false
+  enabled: ''
   level: writes
   output: stdout # or a file, such as /data/audit.log
   maxSize: 100MiB
@@ -168,12 +169,12 @@ console:
   readOnly: false
 
 backup:
-  enabled: false
+  enabled: ''
   schedule: 0 */6 * * *
   retention: 28
-  recipients: [] # age public keys; without any, snapshots are not encrypted
+  recipients: '' # a list of age public keys; without any, snapshots are not encrypted
   timeoutSeconds: 3600
-  target: pvc # or s3
+  target: '' # pvc (if empty) or s3
   size: 20Gi
   storageClass: ''
   accessModes: [ReadWriteOnce]
@@ -189,7 +190,7 @@ backup:
     proxy: '' # http://proxy.example:3128
     noProxy: '' # hosts, domains and ranges that are reached directly
   archive: # records every revision on the same target, for recovery to any point in time
-    enabled: false
+    enabled: ''
     every: 10s
     baseEvery: 24h
     verifyEvery: 24h # reads the whole archive; 0s disables it

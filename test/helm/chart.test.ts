@@ -167,7 +167,7 @@ test('metrics.auto: enables what the cluster has APIs for, unless a value overri
 test('the notes describe the release and its caveats', { skip }, async (t) => {
   const notesOf = notesRenderer(testDirectory(t))
   const wildcards = 'quotas./a*.keys=1,auth.roles.r.permissions[0].prefix=/b/*,auth.roles.r.permissions[0].access=read'
-  assert.match(await notesOf(wildcards), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)
+  assert.match(await notesOf(`${wildcards},auth.enabled=true`), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)
   const plain = await notesOf('replicaCount=4')
   assert.match(plain, /scale statefulset keelson --replicas=5/)
   assert.match(plain, /- 4 members tolerate no more failures than 3\n/)
@@ -184,7 +184,9 @@ test('the notes describe the release and its caveats', { skip }, async (t) => {
     assert.match(await notesOf(`persistence.size=18Gi,${quota}=8589934592`), /is 18Gi, and needs 18944Mi/)
   }
   assert.match(
-    await notesOf('replicaCount=1,backup.enabled=true,backup.archive.recipients={age1a},restore.from=latest'),
+    await notesOf(
+      'replicaCount=1,backup.enabled=true,backup.archive.enabled=false,backup.archive.recipients={age1a},restore.from=latest',
+    ),
     /- snapshots are not encrypted.*\n- .* without the private key.*\n- .* attaches the claim keelson-backup/,
   )
   assert.match(await notesOf('replicaPolicy=external'), /scales a new StatefulSet to 3 pods once/)

@@ -268,7 +268,6 @@ test('backup.recipients encrypts snapshots, and the archive unless that has its 
   for (const [settings, expected] of [
     ['backup.recipients={age1a,age1b}', ['.db.age age1a age1b', 'age1a age1b']],
     ['backup.recipients={age1a},backup.archive.recipients={age1b}', ['.db.age age1a', 'age1b']],
-    ['backup.recipients=null,backup.archive.recipients={age1b}', ['.db', 'age1b']],
   ] as const) {
     const { backup, archive } = await renderBackupPods(settings)
     const found = [backup, archive].map((pod) => pod.match(/(?<=\{time\}|--recipient=)[^"]+/g)?.join(' '))

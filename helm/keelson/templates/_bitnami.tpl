@@ -28,7 +28,7 @@ one, if it is set and differs from `unless`.
 {{- define "keelson.checkBitnamiValues" -}}
 {{- $values := .Values -}}
 {{- $client := $values.tls.client -}}
-{{- $hasTls := ne $client.mode "off" -}}
+{{- $hasTls := include "keelson.hasClientTls" . -}}
 {{- $hasAuth := or (include "keelson.enablesAuth" .) (and ($values.follow).endpoints ($values.follow).authSecret) -}}
 {{- /* A parent gives its clients a login only if Bitnami's switch is on. */ -}}
 {{- $useAuth := .Chart.IsRoot | ternary "auth.enabled=true and auth.existingSecret" "auth.rbac.create=true" -}}

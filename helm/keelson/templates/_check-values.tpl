@@ -28,6 +28,7 @@
 {{- include "keelson.checkPrometheus" . -}}
 {{- include "keelson.checkImage" . -}}
 {{- if not .Chart.IsRoot }}{{ include "keelson.checkParent" . }}{{ end -}}
+{{- include "keelson.checkEffects" . -}}
 {{- end }}
 
 {{/*

@@ -4,7 +4,7 @@
   value: {{ include "keelson.serviceUrl" . }}
 - name: KEELSONCTL_DIAL_TIMEOUT
   value: 10s
-{{- if ne .Values.tls.client.mode "off" }}
+{{- if include "keelson.hasClientTls" . }}
 - name: KEELSONCTL_CACERT
   value: /tls/client/ca.crt
 {{- if .Values.tls.client.requireCertificate }}
@@ -88,7 +88,7 @@ containers:
       {{- toYaml .root.Values.backup.resources | nindent 6 }}
     volumeMounts:
       - { name: tmp, mountPath: /tmp }
-      {{- if ne .root.Values.tls.client.mode "off" }}
+      {{- if include "keelson.hasClientTls" .root }}
       - { name: client-tls, mountPath: /tls/client, readOnly: true }
       {{- end }}
       {{- if include "keelson.loginVolume" .root | fromJson }}
@@ -100,7 +100,7 @@ containers:
 volumes:
   - name: tmp
     emptyDir: {}
-  {{- if ne .root.Values.tls.client.mode "off" }}
+  {{- if include "keelson.hasClientTls" .root }}
   - name: client-tls
     secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" .root "side" "client") }} }
   {{- end }}

@@ -6,9 +6,9 @@
 {{- $flags := dict
   "name" "$(POD_NAME)"
   "data-dir" "/data/keelson"
-  "listen-peer-urls" (include "keelson.listenUrls" (dict "tls" .Values.tls.peer "port" 2380))
+  "listen-peer-urls" (include "keelson.listenUrls" (dict "traffic" (include "keelson.peerTraffic" .) "port" 2380))
   "initial-advertise-peer-urls" (printf "%s://%s:2380" (include "keelson.peerScheme" .) $host)
-  "listen-client-urls" (include "keelson.listenUrls" (dict "tls" .Values.tls.client "port" 2379))
+  "listen-client-urls" (include "keelson.listenUrls" (dict "traffic" (include "keelson.clientTraffic" .) "port" 2379))
   "advertise-client-urls" (include "keelson.memberUrl" .)
   "listen-metrics-urls" "http://0.0.0.0:2381"
   "log-level" .Values.logLevel
@@ -41,7 +41,7 @@
 {{- /* Certificates contain no pod IP addresses, and a wildcard name cannot be resolved. */ -}}
 {{- $_ := set $flags "peer-skip-client-san-verification" "true" -}}
 {{- end -}}
-{{- if ne .Values.tls.client.mode "off" -}}
+{{- if include "keelson.hasClientTls" . -}}
 {{- $_ := set $flags "cert-file" "/tls/client/tls.crt" -}}
 {{- $_ := set $flags "key-file" "/tls/client/tls.key" -}}
 {{- if .Values.tls.client.requireCertificate -}}

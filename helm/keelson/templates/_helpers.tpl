@@ -107,13 +107,21 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- end -}}
 {{- end }}
 
+{{/* The TLS mode of "peer" or "client". The values have no default, so that keelson.checkEffects can tell an explicit choice. */}}
+{{- define "keelson.tlsMode" -}}
+{{ (index .root.Values.tls .side).mode | default (eq .side "peer" | ternary "auto" "off") }}
+{{- end }}
+{{- define "keelson.peerMode" -}}{{ include "keelson.tlsMode" (dict "root" . "side" "peer") }}{{- end }}
+{{- define "keelson.clientMode" -}}{{ include "keelson.tlsMode" (dict "root" . "side" "client") }}{{- end }}
+{{- define "keelson.hasClientTls" -}}{{ if ne (include "keelson.clientMode" .) "off" }}true{{ end }}{{- end }}
+
 {{/* The Secret with tls.crt, tls.key and ca.crt for "peer" or "client". */}}
 {{- define "keelson.tlsSecret" -}}
 {{- $tls := index .root.Values.tls .side -}}
 {{- if eq $tls.mode "secret" -}}
 {{ required (printf "tls.%s.mode is secret: set tls.%s.existingSecret to the Secret's name" .side .side) $tls.existingSecret }}
 {{- else -}}
-{{- if and (eq $tls.mode "auto") (not .root.Values.controller.enabled) -}}
+{{- if and (eq (include "keelson.tlsMode" .) "auto") (not .root.Values.controller.enabled) -}}
 {{- fail (printf "tls.%s.mode auto needs the controller (controller.enabled): choose certManager, secret or off" .side) -}}
 {{- end -}}
 {{ include "keelson.fullname" .root }}-{{ .side }}-tls
@@ -145,17 +153,18 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- define "keelson.autoSides" -}}
 {{- $sides := list -}}
 {{- range $side := list "peer" "client" -}}
-{{- if eq (index $.Values.tls $side).mode "auto" }}{{ $sides = append $sides $side }}{{ end -}}
+{{- if eq (include "keelson.tlsMode" (dict "root" $ "side" $side)) "auto" }}{{ $sides = append $sides $side }}{{ end -}}
 {{- end -}}
 {{ toYaml $sides }}
 {{- end }}
 
-{{/* The traffic that a port accepts, given tls.peer or tls.client: plain, both or tls. */}}
+{{/* The traffic that the port of "peer" or "client" accepts: plain, both or tls. */}}
 {{- define "keelson.traffic" -}}
-{{- if eq .mode "off" }}plain{{ else if .transition }}both{{ else }}tls{{ end -}}
+{{- if eq (include "keelson.tlsMode" .) "off" }}plain{{ else if (index .root.Values.tls .side).transition }}both{{ else }}tls{{ end -}}
 {{- end }}
-{{- define "keelson.peerTraffic" -}}{{ include "keelson.traffic" .Values.tls.peer }}{{- end }}
-{{- define "keelson.clientTraffic" -}}{{ include "keelson.traffic" .Values.tls.client }}{{- end }}
+{{- define "keelson.peerTraffic" -}}{{ include "keelson.traffic" (dict "root" . "side" "peer") }}{{- end }}
+{{- define "keelson.clientTraffic" -}}{{ include "keelson.traffic" (dict "root" . "side" "client") }}{{- end }}
+{{- define "keelson.requiresCertificates" -}}{{ if and .Values.tls.client.requireCertificate (eq (include "keelson.clientTraffic" .) "tls") }}true{{ end }}{{- end }}
 {{- define "keelson.peerScheme" -}}{{ eq (include "keelson.peerTraffic" .) "tls" | ternary "https" "http" }}{{- end }}
 
 {{/* The scheme that members advertise and Jobs use. A transition keeps the earlier scheme, which old and new pods both accept. */}}
@@ -177,7 +186,7 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 {{- define "keelson.listenUrls" -}}
 {{- $plain := printf "http://0.0.0.0:%d" .port -}}
 {{- $secure := printf "https://0.0.0.0:%d" .port -}}
-{{ get (dict "plain" $plain "both" (printf "%s,%s" $plain $secure) "tls" $secure) (include "keelson.traffic" .tls) }}
+{{ get (dict "plain" $plain "both" (printf "%s,%s" $plain $secure) "tls" $secure) .traffic }}
 {{- end }}
 
 {{/* The names and addresses that a certificate needs. The wildcard covers every pod, so scaling needs no new certificate. */}}

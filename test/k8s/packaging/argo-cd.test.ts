@@ -106,7 +106,7 @@ test('a managed update is healthy only when all pods are updated', { skip }, asy
 test('a user that cannot be applied makes the Application degraded until the commit is reverted', {
   skip,
 }, async () => {
-  await argo.commit({ ...values, auth: { users: { shop: { existingSecret: 'missing' } } } })
+  await argo.commit({ ...values, auth: { enabled: false, users: { shop: { existingSecret: 'missing' } } } })
   assert.match(await argo.waitFor('Degraded'), /AccessSynced is False.*missing/)
   await argo.revert()
   await assertHealthyWith(3)

@@ -25,7 +25,7 @@ const rows: readonly Row[] = [
   },
   {
     feature: 'authentication with an existing Secret',
-    from: [shop, 'backup.archive.enabled=true,backup.archive.every=1s'],
+    from: [shop, 'auth.enabled=false', 'backup.archive.enabled=true,backup.archive.every=1s'],
     upgrades: [['auth.enabled=true,auth.existingSecret=own-root']],
     prepare: () => release.plane.kubectl('create', 'secret', 'generic', 'own-root', '--from-literal=password=mine'),
     whenOn: authIsOn,

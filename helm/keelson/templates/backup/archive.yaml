@@ -35,7 +35,7 @@ spec:
       {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}
       {{- $command := list "keelsonctl" "archive" "run" (printf "--to=%s" $location) (printf "--every=%s" $archive.every) (printf "--keep=%s" $keep) "--listen-metrics=:2381" }}
       {{- $command = concat $command (list (printf "--base-every=%s" $archive.baseEvery) (printf "--verify-every=%s" $archive.verifyEvery)) }}
-      {{- range default .Values.backup.recipients $archive.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
+      {{- range coalesce $archive.recipients .Values.backup.recipients | default list }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
       {{- with $archive.takeOver }}{{ $command = append $command (printf "--take-over=%s" .) }}{{ end }}
       {{- $env := dict "KEELSONCTL_TAKE_OVER_RESTORED" "true" "KEELSONCTL_WAIT_FOR_CLUSTER" "10m" }}
       {{- include "keelson.backupPod" (dict "root" . "name" "archive" "command" $command "env" $env "claim" $name "restartPolicy" "Always" "ports" (list (dict "name" "metrics" "containerPort" 2381))) | nindent 6 }}

@@ -28,7 +28,7 @@ spec:
           {{- include "keelson.jobPodMetadata" (dict "root" . "labels" (dict "keelson/backup-of" (include "keelson.fullname" .))) | nindent 10 }}
         spec:
           {{- $command := list "keelsonctl" "snapshot" "save" (include "keelson.backupTarget" .) (printf "--keep=%d" (.Values.backup.retention | int)) }}
-          {{- range .Values.backup.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
+          {{- range default list .Values.backup.recipients }}{{ $command = append $command (printf "--recipient=%s" .) }}{{ end }}
           {{- $env := dict "KEELSONCTL_REPORT_FILE" "/dev/termination-log" }}
           {{- include "keelson.backupPod" (dict "root" . "name" "backup" "command" $command "env" $env "claim" (default $name .Values.backup.existingClaim)) | nindent 10 }}
 {{- end }}
