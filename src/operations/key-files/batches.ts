@@ -7,6 +7,8 @@ import type { Pair } from './key-files.ts'
 const maxExportBytes = 128 << 20
 /** A member rejects edits with more keys. */
 const maxBatchKeys = 10_000
+/** Counts the mark of a leased key, so that an import has room for the fields of the largest export. */
+const leasedMarkBytes = 16
 const shownKeyBytes = 200
 
 /** The approximate size of a pair in a transaction, where the key also appears in a comparison. */
@@ -41,7 +43,7 @@ export async function collectPages(pages: AsyncIterable<readonly Pair[]>): Promi
   let bytes = 0
   for await (const page of pages) {
     pairs.push(...page)
-    bytes += page.reduce((sum, pair) => sum + estimateSize(pair), 0)
+    bytes += page.reduce((sum, pair) => sum + estimateSize(pair) + (pair.isLeased ? leasedMarkBytes : 0), 0)
     if (bytes > maxExportBytes) {
       throw new Error(`The export exceeds ${maxExportBytes >> 20} MiB. Export a longer prefix, or save a snapshot.`)
     }

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { encodeText } from './bytes.ts'
 import { findFormat } from './documents.ts'
 import { checkJsonSize, JsonParser } from './json-parser.ts'
-import { type ReadOptions, readKeyFile } from './key-files.ts'
+import { type ReadOptions, readKeyFile, writeKeyFile } from './key-files.ts'
 
 function read(text: string, options?: ReadOptions): Record<string, string> {
   return Object.fromEntries(readKeyFile(Buffer.from(text, 'latin1'), options).map(({ key, value }) => [key, value]))
@@ -170,4 +170,21 @@ test('the size check of JSON counts exactly the fields and list items', () => {
       assert.throws(() => checkJsonSize(text, count([value]) - 1), /exceeds the limit/)
     }),
   )
+})
+
+test('a leased key is recognized in an export of either format, and in the output of etcdctl', () => {
+  const pairs = [
+    { key: 'a', value: '1', isLeased: true },
+    { key: 'b', value: '1' },
+  ]
+  for (const text of [
+    writeKeyFile(pairs, 'json'),
+    writeKeyFile(pairs, 'yaml'),
+    '{"key":"a","value":1,"leased":true}\n{"key":"b","value":1,"leased":false}',
+    '[{"key":"a","value":1,"lease":"694d"},{"key":"b","value":1,"lease":0}]',
+    '{"header":{},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587893542216459781},{"key":"Yg==","value":"MQ=="}]}',
+    '{"header":{},"kvs":[{"key":"YQ==","value":"MQ==","lease":"-5"},{"key":"Yg==","value":"MQ==","lease":"0"}]}',
+  ])
+    assert.deepEqual(readKeyFile(Buffer.from(text)), pairs, text)
+  assert.throws(() => read('[{"key":"a","value":1,"leased":"maybe"}]'), /"leased" must be true or false/)
 })

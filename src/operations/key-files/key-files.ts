@@ -1,7 +1,7 @@
 /**
  * Reads and writes key files in JSON or YAML, for the console and keelsonctl. An export is a list of `{ key, value }`,
- * with `keyBase64` or `valueBase64` for bytes that are not plain text. An import also accepts a mapping from keys to
- * values, and the output of `etcdctl get -w json`.
+ * with `keyBase64` or `valueBase64` for bytes that are not plain text, and `leased: true` for a key that has a lease. An import
+ * also accepts a mapping from keys to values, and the output of `etcdctl get -w json`.
  */
 import { stringify } from 'yaml'
 import { decodeTextFile } from '../../base/decode-text.ts'
@@ -12,6 +12,8 @@ import { type MappingNode, maxDepth, type ParseOptions, PositionError, type Synt
 export interface Pair {
   readonly key: Bytes
   readonly value: Bytes
+  /** True if the key had a lease, such as a lock. An import would make it permanent, and so skips it by default. */
+  readonly isLeased?: boolean
 }
 
 export interface ReadOptions {
@@ -33,13 +35,17 @@ export const keyFileLimits: ParseOptions = { bytesMax: 256 << 20, valuesMax: { j
 const maxFlattenedKeys = 1_000_000
 const maxFlattenedBytes = 256 << 20
 
-function writeField(name: keyof Pair, bytes: Bytes): Record<string, string> {
+function writeField(name: 'key' | 'value', bytes: Bytes): Record<string, string> {
   const text = tryDecodePrintable(bytes)
   return text === undefined ? { [`${name}Base64`]: btoa(bytes) } : { [name]: text }
 }
 
 export function writeKeyFile(pairs: readonly Pair[], format: FileFormat): string {
-  const entries = pairs.map(({ key, value }) => ({ ...writeField('key', key), ...writeField('value', value) }))
+  const entries = pairs.map(({ key, value, isLeased }) => ({
+    ...writeField('key', key),
+    ...writeField('value', value),
+    ...(isLeased && { leased: true }),
+  }))
   if (format === 'json') return `${JSON.stringify(entries, null, 2)}\n`
   // Always quote strings, so that no parser reads `no` or `010` as another type.
   return stringify(entries, { defaultKeyType: 'PLAIN', defaultStringType: 'QUOTE_DOUBLE', doubleQuotedAsJSON: true })
@@ -80,6 +86,14 @@ function readFields({ fields }: MappingNode): FieldsByName {
   return byName
 }
 
+/** Reads the mark of an export, or the lease ID of an entry that comes from etcdctl. */
+function readIsLeased(fields: FieldsByName | undefined): boolean {
+  const [mark, lease] = [fields?.get('leased'), fields?.get('lease')]
+  if (mark === undefined) return lease?.kind === 'text' && /^-?[0-9a-f]+$/i.test(lease.text) && /[^-0]/.test(lease.text)
+  if (mark.kind === 'text' && /^(true|false)$/i.test(mark.text)) return mark.text.toLowerCase() === 'true'
+  throw new PositionError(mark.at, '"leased" must be true or false.')
+}
+
 function readEntry(node: SyntaxNode): Entry {
   const fields: FieldsByName = node.kind === 'mapping' ? readFields(node) : new Map()
   // Entries from etcdctl or Consul use base64 under the plain field names, unless a script has decoded them.
@@ -88,13 +102,13 @@ function readEntry(node: SyntaxNode): Entry {
     const advice = `If so, name the fields "keyBase64" and "valueBase64"; if not, remove "${foreign}".`
     throw new PositionError(node.at, `the entry has "${foreign}", so it may be in base64. ${advice}`)
   }
-  const read = (name: keyof Pair): Bytes => {
+  const read = (name: 'key' | 'value'): Bytes => {
     const [text, base64] = [fields.get(name), fields.get(`${name}Base64`)]
     if (text !== undefined && base64 === undefined) return readText(text, name)
     if (base64 !== undefined && text === undefined) return readBase64(base64, `${name}Base64`)
     throw new PositionError(node.at, `the entry needs either "${name}" or "${name}Base64".`)
   }
-  return { at: node.at, key: read('key'), value: read('value') }
+  return { at: node.at, key: read('key'), value: read('value'), isLeased: readIsLeased(fields) }
 }
 
 function isEtcdctlOutput(fields: FieldsByName): boolean {
@@ -108,14 +122,15 @@ function readEtcdctlOutput(kvs: SyntaxNode | undefined, at: number): Entry[] {
   if (kvs?.kind !== 'list') throw new PositionError(at, 'the etcdctl response has no keys in "kvs".')
   const rows = kvs.items.map((kv) => {
     const fields = kv.kind === 'mapping' ? readFields(kv) : undefined
-    return { at: kv.at, key: fields?.get('key'), value: fields?.get('value') }
+    return { at: kv.at, key: fields?.get('key'), value: fields?.get('value'), isLeased: readIsLeased(fields) }
   })
   if (rows.every(({ value }) => value === undefined)) {
     const advice = 'Save it without --keys-only, or add "value": "" to a key.'
     throw new PositionError(kvs.at, `the file has no values, and would empty every key. ${advice}`)
   }
-  return rows.map(({ at, key, value }) => ({
+  return rows.map(({ at, key, value, isLeased }) => ({
     at,
+    isLeased,
     key: key === undefined ? '' : readBase64(key, 'key'),
     value: value === undefined ? '' : readBase64(value, 'value'),
   }))
@@ -158,7 +173,8 @@ function holdsEntries(documents: readonly SyntaxNode[], text: string, flatten: b
   if (documents.length > 1) return true
   if (flatten) return false
   const isJsonLine = /^\{.*\}$/.test(text.trim())
-  if (isJsonLine || entry.fields.length === 2 || readFields(entry).has('mod_revision')) return true
+  const isPlain = entry.fields.filter(([{ text }]) => text !== 'leased').length === 2
+  if (isJsonLine || isPlain || readFields(entry).has('mod_revision')) return true
   const advice = 'Put it in a list if it is one entry, or flatten it if each field is a key.'
   throw new PositionError(entry.at, `the mapping has a key, a value and further fields. ${advice}`)
 }
@@ -178,11 +194,11 @@ function readDocument(document: SyntaxNode, { flatten, isEntry }: { flatten: boo
 
 function checkKeys(entries: readonly Entry[]): Pair[] {
   const seen = new Set<Bytes>()
-  return entries.map(({ at, key, value }) => {
+  return entries.map(({ at, key, value, isLeased }) => {
     if (key === '') throw new PositionError(at, 'the entry has an empty key. Name it or remove it.')
     if (seen.has(key)) throw new PositionError(at, `${quote(key)} is repeated. Remove one of the two.`)
     seen.add(key)
-    return { key, value }
+    return isLeased ? { key, value, isLeased } : { key, value }
   })
 }
 

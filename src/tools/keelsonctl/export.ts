@@ -17,8 +17,8 @@ export const exportKeys = command({
   usage: 'export [options] <prefix>',
   summary: 'Writes the keys under a prefix to stdout as JSON or YAML',
   examples: ['export /config/ > config.json'],
-  description: `Writes a list of { key, value } at one revision, without leases, up to 128 MiB. Binary data uses keyBase64 and
-valueBase64. The import command and the web console read this format.`,
+  description: `Writes a list of { key, value } at one revision, up to 128 MiB. Binary data uses keyBase64 and valueBase64.
+A key that has a lease is marked with leased: true. The import command and the web console read this format.`,
   flags: {
     format: text('the file format: json or yaml', 'json'),
     rev: integer('the revision to export; 0 for the latest'),
@@ -34,8 +34,13 @@ valueBase64. The import command and the web console read this format.`,
     const pairs = await collectPages(readPages(session, parseKeyArgument(prefix), revision))
     // Loaded here, so that other commands do not load the YAML library.
     const { keyFileLimits, writeKeyFile } = await import('../../operations/key-files/key-files.ts')
-    // Each key is a list item with two fields.
-    if (3 * pairs.length > keyFileLimits.valuesMax[format])
+    const leased = pairs.filter(({ isLeased }) => isLeased).length
+    if (leased > 0)
+      session.printStderr(
+        `${leased} of ${pairs.length} keys are marked as leased. An import skips them, unless you add --include-leased.`,
+      )
+    // Each key is a list item with two fields, or three if it is leased.
+    if (3 * pairs.length + leased > keyFileLimits.valuesMax[format])
       session.printStderr(`Warning: import cannot read ${pairs.length} keys from one YAML file: use --format json`)
     await session.out(writeKeyFile(pairs, format))
   },
@@ -47,7 +52,7 @@ async function* readPages(session: Session, prefix: string, revision: number): A
   let request = { key: prefix || openEnd, rangeEnd: prefixEnd(prefix), revision, limit: pageKeys }
   for (;;) {
     const { header, kvs, more }: RangeResponse = await client.call(KvService.methods.range, request)
-    yield kvs.map(({ key, value }) => ({ key, value: keyFromBytes(value) }))
+    yield kvs.map(({ key, value, lease }) => ({ key, value: keyFromBytes(value), isLeased: lease !== 0n }))
     if (!more) return
     request = { ...request, key: `${kvs.at(-1)?.key}\0`, revision: request.revision || (header?.revision ?? 0) }
   }

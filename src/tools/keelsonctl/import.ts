@@ -6,11 +6,12 @@ import { keyToBytes } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { Code, hasReason } from '../../base/errors.ts'
 import { codeOf } from '../../client/errors.ts'
-import { type EditResponse, ExplorerService } from '../../generated/keelson/explorer.ts'
+import { ChangeAction, type EditResponse, ExplorerService, KeyChange } from '../../generated/keelson/explorer.ts'
 import { describeLargestPair, splitIntoBatches } from '../../operations/key-files/batches.ts'
 import type { Pair, ReadOptions } from '../../operations/key-files/key-files.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
 import { errorCode } from '../../platform/io/files.ts'
 import type { ImportJob } from './import-thread.ts'
 import { parseFlagChoice, singleArgument } from './shared/arguments.ts'
@@ -33,12 +34,16 @@ export const importKeys = command({
   examples: ['import config.json'],
   description: `Reads the output of export or of "get -w json", or a mapping of keys to values. The file - is stdin. The whole
 file is validated before anything is written. Existing keys are overwritten and keep their leases. A file of more than
-10,000 keys or half of --max-request-bytes (by default 768 KiB) is applied as several transactions.`,
+10,000 keys or half of --max-request-bytes (by default 768 KiB) is applied as several transactions.
+Keys that had a lease when the file was written, such as locks, are skipped, because they would never expire.`,
   takesFile: true,
   flags: {
     prefix: text('a prefix to put before each key', ''),
     flatten: bool('turn nested mappings and lists into keys, joining their names with /'),
     format: text('the file format: json or yaml; by default, taken from the file name or the content', ''),
+    'include-leased': bool(
+      'also import the keys that had a lease, which then never expire; by default they are skipped',
+    ),
     'dry-run': bool('show the changes without applying them'),
   },
   async run({ session, flags, args }) {
@@ -47,26 +52,51 @@ file is validated before anything is written. Existing keys are overwritten and 
     const format =
       flags.format === '' ? undefined : parseFlagChoice('format', flags.format, { json: 'json', yaml: 'yaml' } as const)
     const prefix = parseKeyArgument(flags.prefix)
-    const pairs = (await readPairs(session, path, { format, flatten: flags.flatten })).map(({ key, value }) => ({
-      key: prefix + key,
-      value,
+    const all = (await readPairs(session, path, { format, flatten: flags.flatten })).map((pair) => ({
+      ...pair,
+      key: prefix + pair.key,
     }))
+    const isSkipped = ({ isLeased = false }: Pair): boolean => isLeased && !flags['include-leased']
+    const pairs = all.filter((pair) => !isSkipped(pair))
     const batches = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes)
-    const previews: EditResponse[] = []
-    for (const batch of batches) previews.push(await sendBatch(session, 'preview', batch))
-    const write = createBulkWriter(session)
-    for (const [i, batch] of flags['dry-run'] ? [] : batches.entries()) {
-      try {
-        await write(() => sendBatch(session, 'apply', batch, previews[i]?.digest))
-      } catch (error) {
-        const advice = 'Import the file again to apply the rest.'
-        if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied. ${advice}`)
-        throw error
-      }
-    }
-    await session.print(importReport(session, previews, flags['dry-run']))
+    const previews = await previewBatches(session, batches, pairs.length)
+    if (!flags['dry-run']) await applyBatches(session, batches, previews, pairs.length)
+    await session.print(importReport(session, previews, all.filter(isSkipped), flags['dry-run']))
   },
 })
+
+async function previewBatches(session: Session, batches: readonly Pair[][], total: number): Promise<EditResponse[]> {
+  // A password prompt must come before the progress line.
+  await session.client()
+  using progress = showProgress({ label: 'comparing', unit: 'keys', total })
+  const previews: EditResponse[] = []
+  for (const batch of batches) {
+    previews.push(await sendBatch(session, 'preview', batch))
+    progress.add(batch.length)
+  }
+  return previews
+}
+
+async function applyBatches(
+  session: Session,
+  batches: readonly Pair[][],
+  previews: readonly EditResponse[],
+  total: number,
+): Promise<void> {
+  using progress = showProgress({ label: 'importing', unit: 'keys', total })
+  const write = createBulkWriter(session, progress)
+  for (const [i, batch] of batches.entries()) {
+    try {
+      await write(() => sendBatch(session, 'apply', batch, previews[i]?.digest))
+    } catch (error) {
+      progress.clear()
+      const advice = 'Import the file again to apply the rest.'
+      if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied. ${advice}`)
+      throw error
+    }
+    progress.add(batch.length)
+  }
+}
 
 async function sendBatch(
   session: Session,
@@ -112,6 +142,7 @@ async function readPairs(session: Session, path: string, { format, flatten }: Re
 }
 
 async function readInThread(job: ImportJob): Promise<Pair[]> {
+  using _progress = showProgress({ label: 'reading', unit: 'seconds' })
   const { buffer } = job.file
   const transferList = buffer instanceof ArrayBuffer ? [buffer] : []
   try {
@@ -124,12 +155,24 @@ async function readInThread(job: ImportJob): Promise<Pair[]> {
   }
 }
 
-function importReport(session: Session, previews: readonly EditResponse[], dryRun: boolean): Report {
-  const changes = previews.flatMap((preview) => preview.changes)
+function importReport(
+  session: Session,
+  previews: readonly EditResponse[],
+  skipped: readonly Pair[],
+  dryRun: boolean,
+): Report {
+  const writes = previews.flatMap((preview) => preview.changes)
+  const changes = writes.concat(skipped.map(({ key }) => KeyChange.create({ key, action: ChangeAction.SKIP })))
   const unchanged = previews.reduce((sum, preview) => sum + preview.unchanged, 0)
-  const summary = dryRun ? `Dry run: ${changes.length} to change` : `${changes.length} changed`
+  const summary = [
+    dryRun ? `Dry run: ${writes.length} to change` : `${writes.length} changed`,
+    `${unchanged} unchanged`,
+    ...(skipped.length > 0
+      ? [`${skipped.length} skipped because of a lease (--include-leased imports such keys, which then never expire)`]
+      : []),
+  ]
   return {
-    simple: () => [formatChanges(session, changes), `${summary}, ${unchanged} unchanged\n`],
+    simple: () => [formatChanges(session, changes), `${summary.join(', ')}\n`],
     json: () => ({ dry_run: dryRun, changes: changesJson(changes), unchanged }),
   }
 }
