@@ -7,6 +7,7 @@ const plain = {
   isPrefix: true,
   revision: 5,
   dropsEndedLeases: false,
+  includesLeased: false,
   largestBytes: 9,
   currentRevision: 7,
 }
@@ -15,6 +16,7 @@ const rows: readonly [Partial<EndangeredRevert>, string][] = [
   [{ key: '' }, '--all'],
   [{ key: "-it's", isPrefix: false }, "--exact -- '-it'\\''s'"],
   [{ dropsEndedLeases: true }, '--drop-ended-leases /app/'],
+  [{ includesLeased: true }, '--include-leased /app/'],
   [{ largestBytes: 4_000_000 }, '--max-request-bytes=8000000 /app/'],
 ]
 

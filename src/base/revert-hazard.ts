@@ -1,4 +1,7 @@
-/** The refusal of a revert whose writes could compact the revision that it reads. `keelsonctl` and the console share it. */
+/**
+ * The refusal of a revert that has no lasting copy of the old values, and whose writes could compact the revision that it reads.
+ * `keelsonctl` and the console share it.
+ */
 import { quoteShellWord } from './shell-word.ts'
 
 /** A larger value may exceed the size of a request that `keelsonctl` sends by default. */
@@ -10,6 +13,7 @@ export interface EndangeredRevert {
   readonly isPrefix: boolean
   readonly revision: number
   readonly dropsEndedLeases: boolean
+  readonly includesLeased: boolean
   /** The size of the largest restored key with its value. */
   readonly largestBytes: number
   /** The store's revision. It is in the snapshot's name, so that the advice never overwrites an earlier snapshot. */
@@ -23,23 +27,37 @@ export interface EndangeredRevert {
  * @param connectionFlags the flags with which `keelsonctl` reaches the cluster
  */
 export function describeRevertHazard(
-  { key, isPrefix, revision, dropsEndedLeases, largestBytes, currentRevision, isNamespaced }: EndangeredRevert,
+  {
+    key,
+    isPrefix,
+    revision,
+    dropsEndedLeases,
+    includesLeased,
+    largestBytes,
+    currentRevision,
+    isNamespaced,
+  }: EndangeredRevert,
   cause: string,
   connectionFlags: readonly string[] = [],
 ): string {
   const danger = `this revert's own writes could make --compact-to-fit remove revision ${revision}, which has the old values: ${cause}.`
-  if (isNamespaced)
-    return `${danger}\nNothing was written. Run this command now against a member instead of the proxy, with the proxy's --namespace before the key. It then prints how to revert from a snapshot.`
+  const withCopy =
+    'Nothing was written. Run the revert now with keelsonctl on a machine where your home directory or XDG_STATE_HOME is on a writable disk, so that it can copy the old values first.'
+  if (isNamespaced) return `${danger}\n${withCopy}`
   const file = `revert-${currentRevision}.db`
   const selection =
     key === '' ? ['--all'] : [...(isPrefix ? [] : ['--exact']), ...(key.startsWith('-') ? ['--'] : []), key]
   const source = ['--from-snapshot', file, '--to-revision', String(revision)]
   if (largestBytes > plainBytesMax) source.push(`--max-request-bytes=${2 * largestBytes}`)
+  const leaseFlags = [
+    ...(dropsEndedLeases ? ['--drop-ended-leases'] : []),
+    ...(includesLeased ? ['--include-leased'] : []),
+  ]
   const format = (...words: string[]): string => `  keelsonctl ${words.map(quoteShellWord).join(' ')}`
   return [
     danger,
-    'Nothing was written. Save a snapshot now, which needs the root role, and revert from that:',
+    `${withCopy} Or save a snapshot now, which needs the root role, and revert from that:`,
     format('snapshot', 'save', file, ...connectionFlags),
-    format('revert', ...source, ...connectionFlags, ...(dropsEndedLeases ? ['--drop-ended-leases'] : []), ...selection),
+    format('revert', ...source, ...connectionFlags, ...leaseFlags, ...selection),
   ].join('\n')
 }

@@ -4,6 +4,8 @@ import { methods, type TestClient } from './client.ts'
 import { runKeelsonctl } from './run-keelsonctl.ts'
 
 export const valueBytes = 16 * 1024
+/** The environment of a `keelsonctl` that can keep no copy of the old values. */
+export const withoutCopy = { XDG_STATE_HOME: '/dev/null' }
 export const mistakenRange = { key: '/app/', rangeEnd: '/app0' }
 
 /** Writes `keys` keys under `/app/`, with values of the letter `fill`. Returns the last revision. */

@@ -6,7 +6,7 @@ import { type CommandResult, runCommand } from './run-command.ts'
 export const keelsonctlProgram = fileURLToPath(new URL('../../dist/cli/keelsonctl.js', import.meta.url))
 
 /** On a busy machine, even connecting may exceed the default timeouts. */
-const longTimeoutEnv = { KEELSONCTL_DIAL_TIMEOUT: '60s', KEELSONCTL_COMMAND_TIMEOUT: '60s' }
+export const longTimeoutEnv = { KEELSONCTL_DIAL_TIMEOUT: '60s', KEELSONCTL_COMMAND_TIMEOUT: '60s' }
 
 /** Runs one command to completion. */
 export function runKeelsonctl(

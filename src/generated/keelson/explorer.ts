@@ -100,7 +100,7 @@ export const ChangeAction = {
   CREATE: 1,
   UPDATE: 2,
   DELETE: 3,
-  /** The key's lease has expired. */
+  /** The lease of the old value has expired, or `has_live_lease` is set. */
   SKIP: 4,
 } as const
 /** From the wire any int32 may arrive in its place. */
@@ -3783,6 +3783,11 @@ export interface Revert {
    * nothing, and sets `hazard`. A Preview judges it instead of its own growth, which is how a replica asks its source.
    */
   readonly wholeGrowth: EditGrowth | undefined
+  /**
+   * Also delete or overwrite the keys that now have a lease. Otherwise they are skipped, unless they existed without a lease
+   * at `revision`.
+   */
+  readonly includeLeased: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3796,6 +3801,7 @@ export interface RevertInit {
   readonly undo?: boolean | undefined
   readonly earlierGrowth?: EditGrowthInit | undefined
   readonly wholeGrowth?: EditGrowthInit | undefined
+  readonly includeLeased?: boolean | undefined
 }
 
 export const Revert: Codec<Revert, RevertInit> = {
@@ -3857,6 +3863,9 @@ export function sizeRevert(m: RevertInit): number {
   if (m.wholeGrowth !== undefined) {
     bytes += 1 + keep(reserve(), sizeEditGrowth(m.wholeGrowth))
   }
+  if (m.includeLeased !== undefined && m.includeLeased) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -3900,6 +3909,10 @@ export function writeRevert(m: RevertInit, buffer: Buffer, start: number): numbe
     at = writeKept(buffer, at)
     at = writeEditGrowth(m.wholeGrowth, buffer, at)
   }
+  if (m.includeLeased !== undefined && m.includeLeased) {
+    buffer[at++] = 80
+    at = writeBool(buffer, at, m.includeLeased)
+  }
   return at
 }
 
@@ -3913,6 +3926,7 @@ const fieldsOfRevert: FieldNames = {
   7: 'undo',
   8: 'earlier_growth',
   9: 'whole_growth',
+  10: 'include_leased',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -3926,6 +3940,7 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
   let undo: boolean = false
   let earlierGrowth: EditGrowth | undefined
   let wholeGrowth: EditGrowth | undefined
+  let includeLeased: boolean = false
   if (earlier !== undefined) {
     key = earlier.key
     prefix = earlier.prefix
@@ -3936,6 +3951,7 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
     undo = earlier.undo
     earlierGrowth = earlier.earlierGrowth
     wholeGrowth = earlier.wholeGrowth
+    includeLeased = earlier.includeLeased
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3973,11 +3989,14 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
         r.leave(outer)
         break
       }
+      case 80:
+        includeLeased = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Revert', fieldsOfRevert)
     }
   }
-  return { key, prefix, revision, dropEndedLeases, batched, from, undo, earlierGrowth, wholeGrowth }
+  return { key, prefix, revision, dropEndedLeases, batched, from, undo, earlierGrowth, wholeGrowth, includeLeased }
 }
 
 export function createRevert(init?: RevertInit): Revert {
@@ -3991,6 +4010,7 @@ export function createRevert(init?: RevertInit): Revert {
     undo: init?.undo ?? false,
     earlierGrowth: init?.earlierGrowth === undefined ? undefined : createEditGrowth(init.earlierGrowth),
     wholeGrowth: init?.wholeGrowth === undefined ? undefined : createEditGrowth(init.wholeGrowth),
+    includeLeased: init?.includeLeased ?? false,
   }
 }
 
@@ -4005,6 +4025,7 @@ export function toJsonRevert(m: RevertInit, lists: ListsToJson = eagerLists): Js
   if (m.undo !== undefined && m.undo) json['undo'] = m.undo
   if (m.earlierGrowth !== undefined) json['earlier_growth'] = toJsonEditGrowth(m.earlierGrowth, lists)
   if (m.wholeGrowth !== undefined) json['whole_growth'] = toJsonEditGrowth(m.wholeGrowth, lists)
+  if (m.includeLeased !== undefined && m.includeLeased) json['include_leased'] = m.includeLeased
   return json
 }
 
@@ -4026,6 +4047,7 @@ export function fromJsonRevert(json: unknown, depth = 0): Revert {
       fromJsonEditGrowth(value, depth + 1),
     ),
     wholeGrowth: optional(pick(from, 'whole_growth', 'wholeGrowth'), (value) => fromJsonEditGrowth(value, depth + 1)),
+    includeLeased: fromBool(pick(from, 'include_leased', 'includeLeased'), 'keelson.explorer.Revert.include_leased'),
   }
 }
 
@@ -4866,6 +4888,8 @@ export interface KeyChange {
   readonly afterBytes: number
   /** Shortly before the first byte that differs. Both values are equal up to here. */
   readonly offset: number
+  /** The key is skipped because it now has a lease. */
+  readonly hasLiveLease: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4877,6 +4901,7 @@ export interface KeyChangeInit {
   readonly beforeBytes?: number | undefined
   readonly afterBytes?: number | undefined
   readonly offset?: number | undefined
+  readonly hasLiveLease?: boolean | undefined
 }
 
 export const KeyChange: Codec<KeyChange, KeyChangeInit> = {
@@ -4932,6 +4957,9 @@ export function sizeKeyChange(m: KeyChangeInit): number {
   if (m.offset !== undefined && m.offset !== 0) {
     bytes += 1 + sizeUint32(m.offset)
   }
+  if (m.hasLiveLease !== undefined && m.hasLiveLease) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -4965,6 +4993,10 @@ export function writeKeyChange(m: KeyChangeInit, buffer: Buffer, start: number):
     buffer[at++] = 56
     at = writeUint32(buffer, at, m.offset)
   }
+  if (m.hasLiveLease !== undefined && m.hasLiveLease) {
+    buffer[at++] = 64
+    at = writeBool(buffer, at, m.hasLiveLease)
+  }
   return at
 }
 
@@ -4976,6 +5008,7 @@ const fieldsOfKeyChange: FieldNames = {
   5: 'before_bytes',
   6: 'after_bytes',
   7: 'offset',
+  8: 'has_live_lease',
 }
 
 export function readKeyChange(r: Reader): KeyChange {
@@ -4986,6 +5019,7 @@ export function readKeyChange(r: Reader): KeyChange {
   let beforeBytes: number = 0
   let afterBytes: number = 0
   let offset: number = 0
+  let hasLiveLease: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5011,11 +5045,14 @@ export function readKeyChange(r: Reader): KeyChange {
       case 56:
         offset = r.uint32()
         break
+      case 64:
+        hasLiveLease = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.KeyChange', fieldsOfKeyChange)
     }
   }
-  return { key, action, before, after, beforeBytes, afterBytes, offset }
+  return { key, action, before, after, beforeBytes, afterBytes, offset, hasLiveLease }
 }
 
 export function createKeyChange(init?: KeyChangeInit): KeyChange {
@@ -5027,6 +5064,7 @@ export function createKeyChange(init?: KeyChangeInit): KeyChange {
     beforeBytes: init?.beforeBytes ?? 0,
     afterBytes: init?.afterBytes ?? 0,
     offset: init?.offset ?? 0,
+    hasLiveLease: init?.hasLiveLease ?? false,
   }
 }
 
@@ -5039,6 +5077,7 @@ export function toJsonKeyChange(m: KeyChangeInit, _lists?: ListsToJson): JsonObj
   if (m.beforeBytes !== undefined && m.beforeBytes !== 0) json['before_bytes'] = m.beforeBytes
   if (m.afterBytes !== undefined && m.afterBytes !== 0) json['after_bytes'] = m.afterBytes
   if (m.offset !== undefined && m.offset !== 0) json['offset'] = m.offset
+  if (m.hasLiveLease !== undefined && m.hasLiveLease) json['has_live_lease'] = m.hasLiveLease
   return json
 }
 
@@ -5053,6 +5092,7 @@ export function fromJsonKeyChange(json: unknown, depth = 0): KeyChange {
     beforeBytes: fromUint32(pick(from, 'before_bytes', 'beforeBytes'), 'keelson.explorer.KeyChange.before_bytes'),
     afterBytes: fromUint32(pick(from, 'after_bytes', 'afterBytes'), 'keelson.explorer.KeyChange.after_bytes'),
     offset: fromUint32(pick(from, 'offset', 'offset'), 'keelson.explorer.KeyChange.offset'),
+    hasLiveLease: fromBool(pick(from, 'has_live_lease', 'hasLiveLease'), 'keelson.explorer.KeyChange.has_live_lease'),
   }
 }
 
@@ -5072,6 +5112,13 @@ export interface EditResponse {
   readonly hazard: string
   /** Set by a proxy that has removed its namespace from the keys. A snapshot has them with the namespace. */
   readonly isNamespaced: boolean
+  /** Set by such a proxy: a hash that tells its namespace from others. Release 0.8 leaves it out. */
+  readonly namespaceHash: string
+  /**
+   * True if the member knows `include_leased`. A member of release 0.8 changes leased keys too, and a proxy of 0.8 with a
+   * namespace drops both fields.
+   */
+  readonly knowsIncludeLeased: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -5084,6 +5131,8 @@ export interface EditResponseInit {
   readonly growth?: EditGrowthInit | undefined
   readonly hazard?: string | undefined
   readonly isNamespaced?: boolean | undefined
+  readonly namespaceHash?: string | undefined
+  readonly knowsIncludeLeased?: boolean | undefined
 }
 
 export const EditResponse: Codec<EditResponse, EditResponseInit> = {
@@ -5144,6 +5193,12 @@ export function sizeEditResponse(m: EditResponseInit): number {
   if (m.isNamespaced !== undefined && m.isNamespaced) {
     bytes += 1 + 1
   }
+  if (m.namespaceHash !== undefined && m.namespaceHash !== '') {
+    bytes += 1 + sizeUtf8(m.namespaceHash)
+  }
+  if (m.knowsIncludeLeased !== undefined && m.knowsIncludeLeased) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -5186,6 +5241,14 @@ export function writeEditResponse(m: EditResponseInit, buffer: Buffer, start: nu
     buffer[at++] = 64
     at = writeBool(buffer, at, m.isNamespaced)
   }
+  if (m.namespaceHash !== undefined && m.namespaceHash !== '') {
+    buffer[at++] = 74
+    at = writeUtf8(buffer, at, m.namespaceHash)
+  }
+  if (m.knowsIncludeLeased !== undefined && m.knowsIncludeLeased) {
+    buffer[at++] = 80
+    at = writeBool(buffer, at, m.knowsIncludeLeased)
+  }
   return at
 }
 
@@ -5198,6 +5261,8 @@ const fieldsOfEditResponse: FieldNames = {
   6: 'growth',
   7: 'hazard',
   8: 'is_namespaced',
+  9: 'namespace_hash',
+  10: 'knows_include_leased',
 }
 
 export function readEditResponse(r: Reader): EditResponse {
@@ -5209,6 +5274,8 @@ export function readEditResponse(r: Reader): EditResponse {
   let growth: EditGrowth | undefined
   let hazard: string = ''
   let isNamespaced: boolean = false
+  let namespaceHash: string = ''
+  let knowsIncludeLeased: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5246,11 +5313,17 @@ export function readEditResponse(r: Reader): EditResponse {
       case 64:
         isNamespaced = r.bool()
         break
+      case 74:
+        namespaceHash = r.utf8()
+        break
+      case 80:
+        knowsIncludeLeased = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditResponse', fieldsOfEditResponse)
     }
   }
-  return { header, changes, unchanged, digest, next, growth, hazard, isNamespaced }
+  return { header, changes, unchanged, digest, next, growth, hazard, isNamespaced, namespaceHash, knowsIncludeLeased }
 }
 
 export function createEditResponse(init?: EditResponseInit): EditResponse {
@@ -5263,6 +5336,8 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
     growth: init?.growth === undefined ? undefined : createEditGrowth(init.growth),
     hazard: init?.hazard ?? '',
     isNamespaced: init?.isNamespaced ?? false,
+    namespaceHash: init?.namespaceHash ?? '',
+    knowsIncludeLeased: init?.knowsIncludeLeased ?? false,
   }
 }
 
@@ -5277,6 +5352,8 @@ export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eag
   if (m.growth !== undefined) json['growth'] = toJsonEditGrowth(m.growth, lists)
   if (m.hazard !== undefined && m.hazard !== '') json['hazard'] = m.hazard
   if (m.isNamespaced !== undefined && m.isNamespaced) json['is_namespaced'] = m.isNamespaced
+  if (m.namespaceHash !== undefined && m.namespaceHash !== '') json['namespace_hash'] = m.namespaceHash
+  if (m.knowsIncludeLeased !== undefined && m.knowsIncludeLeased) json['knows_include_leased'] = m.knowsIncludeLeased
   return json
 }
 
@@ -5294,6 +5371,14 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
     growth: optional(pick(from, 'growth', 'growth'), (value) => fromJsonEditGrowth(value, depth + 1)),
     hazard: fromText(pick(from, 'hazard', 'hazard'), 'keelson.explorer.EditResponse.hazard'),
     isNamespaced: fromBool(pick(from, 'is_namespaced', 'isNamespaced'), 'keelson.explorer.EditResponse.is_namespaced'),
+    namespaceHash: fromText(
+      pick(from, 'namespace_hash', 'namespaceHash'),
+      'keelson.explorer.EditResponse.namespace_hash',
+    ),
+    knowsIncludeLeased: fromBool(
+      pick(from, 'knows_include_leased', 'knowsIncludeLeased'),
+      'keelson.explorer.EditResponse.knows_include_leased',
+    ),
   }
 }
 

@@ -412,6 +412,8 @@ export type Edit =
         readonly revision: Int64
         /** If true, a key whose lease no longer exists is restored without a lease. By default the key is skipped. */
         readonly drop_ended_leases?: boolean
+        /** If true, keys that now have a lease are deleted or overwritten too. */
+        readonly include_leased?: boolean
         /** If true, the edit covers as many keys as fit in one transaction, starting at `from`. */
         readonly batched?: boolean
         readonly from?: Base64
@@ -436,8 +438,9 @@ export interface Move {
 
 export interface KeyChange {
   readonly key: Base64
-  /** SKIP means that the key's lease has expired or been revoked. */
+  /** SKIP means that the lease of the old value has expired or been revoked, unless `has_live_lease` is set. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
+  readonly has_live_lease?: boolean
   /**
    * The excerpts of both values start at `offset`, shortly before the first difference, and have up to 256 bytes. The
    * sizes are those of the full values.

@@ -1,4 +1,5 @@
 /** Applies `--namespace` to the Explorer service. */
+import { createHash } from 'node:crypto'
 import { type EditRequest, type EditResponse, ExplorerService, type Weight } from '../../generated/keelson/explorer.ts'
 import { type Rewrite, rewriteEntry } from './forward.ts'
 
@@ -24,6 +25,7 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       changes: response.changes.map(stripKey),
       next: strip(response.next),
       isNamespaced: true,
+      namespaceHash: createHash('sha256').update(response.namespaceHash).update(namespace, 'latin1').digest('hex'),
     }),
   }
   return [

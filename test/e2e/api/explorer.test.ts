@@ -16,7 +16,7 @@ import {
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
-import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { temporaryDirectory, testDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
 const { methods } = ExplorerService
@@ -56,7 +56,8 @@ test('the explorer', async (t) => {
     Object.fromEntries(
       (await client.kv.get(prefix, { prefix: true })).kvs.map(({ key, value }) => [`${key}`, `${value}`]),
     )
-  const ctl = (...args: string[]) => runKeelsonctl([`--endpoints=${server.endpoint}`, ...args])
+  const env = { XDG_STATE_HOME: testDirectory(t) }
+  const ctl = (...args: string[]) => runKeelsonctl([`--endpoints=${server.endpoint}`, ...args], { env })
 
   await t.test('a proxy forwards every call, and its namespace is hidden and cannot be escaped', async () => {
     await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [
@@ -228,7 +229,7 @@ test('the explorer', async (t) => {
     const command = ['revert', 'pods/', `--to-revision=${revision}`]
     const dry = await ctl(...command, '--dry-run')
     assert.match(dry.stdout, /Dry run: 40 to change, 2 unchanged/)
-    assert.match(dry.stderr, /needs 3 transactions/)
+    assert.match(dry.stderr, /needs 4 transactions/)
     // An interruption after the first batch.
     const value = { key: 'pods/', prefix: true, revision }
     const { changes } = await apply(client, { case: 'revert', value: { ...value, batched: true } })
@@ -242,13 +243,15 @@ test('the explorer', async (t) => {
     await client.kv.delete('pods/', { prefix: true })
   })
 
-  await t.test('a revert names a value that no transaction can hold, and changes nothing', async () => {
-    await write({ 'huge/a': 'v' })
-    const { header } = await client.kv.put('huge/b', Buffer.alloc(1.5 * 1024 * 1024 - 100))
+  await t.test('a revert names a value that no transaction can hold, and restores the other keys', async () => {
+    // A transaction has the key twice.
+    const large = 'huge/b'.padEnd(250, 'b')
+    await write({ 'huge/a': 'v', 'huge/c': 'v' })
+    const { header } = await client.kv.put(large, Buffer.alloc(1.5 * 1024 * 1024 - 400))
     await client.kv.delete('huge/', { prefix: true })
     const { stderr } = await ctl('revert', 'huge/', `--to-revision=${header.revision}`)
-    assert.match(stderr, /"huge\/b" is too large for a transaction: put its old value back/)
-    assert.deepEqual(await read('huge/'), {})
+    assert.match(stderr, /"huge\/b+" is too large for a transaction: put its old value back/)
+    assert.deepEqual(await read('huge/'), { 'huge/a': 'v', 'huge/c': 'v' })
   })
 
   await t.test('weigh ranks prefixes by bytes plus history', async () => {

@@ -1,4 +1,4 @@
-/** The writes of a revert never make `--compact-to-fit` remove the revision that it reads. */
+/** Unless a revert has a lasting copy of the old values, its writes never make `--compact-to-fit` remove the revision that it reads. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
@@ -10,7 +10,14 @@ import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { enableCRaft } from '../../support/regions.ts'
 import { startReplica } from '../../support/replica.ts'
-import { countOriginals, deleteApp, followAdvice, valueBytes, writeApp } from '../../support/revert-stories.ts'
+import {
+  countOriginals,
+  deleteApp,
+  followAdvice,
+  valueBytes,
+  withoutCopy,
+  writeApp,
+} from '../../support/revert-stories.ts'
 import { countFitCompactions, rewrite } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -23,7 +30,9 @@ const args = ['--compact-to-fit=if-new', '--unsafe-no-fsync', `--max-request-byt
 const startOne = (...more: string[]) => startCluster({ members: 1, args: [...args, quota, ...more] })
 
 function revert({ endpoint }: ClusterMember, revision: number, ...more: string[]) {
-  return runKeelsonctl(['revert', '/app/', `--to-revision=${revision}`, `--endpoints=${endpoint}`, ...more])
+  return runKeelsonctl(['revert', '/app/', `--to-revision=${revision}`, `--endpoints=${endpoint}`, ...more], {
+    env: withoutCopy,
+  })
 }
 
 async function assertRefused(member: ClusterMember, revision: number, cause: RegExp, ...more: string[]) {
@@ -56,6 +65,28 @@ test('a store that is full of history reverts a small delete, and refuses a larg
   assert.match(dryRun.stdout, /52 to change/)
   assert.match(dryRun.stderr, /Warning: .*--compact-to-fit/)
   await followAdvice(await assertRefused(member, large, /quota of member m1/), testDirectory(t))
+  assert.equal(await countOriginals(member.client), 52)
+})
+
+test('with a copy of the old values, a revert whose writes compact its revision succeeds', async (t) => {
+  for (const more of [[], ['--max-request-bytes=1572864']]) {
+    await using cluster = await startOne(...more)
+    const { client, endpoint } = cluster.member(0)
+    const revision = await deleteApp(client, 55)
+    const command = ['revert', '/app/', `--to-revision=${revision}`, `--endpoints=${endpoint}`]
+    const { status, stderr } = await runKeelsonctl(command, { env: { XDG_STATE_HOME: testDirectory(t) } })
+    assert.deepEqual([status, await countOriginals(client)], [0, 55], stderr)
+    assert.match(stderr, /Copied the old values to /)
+    await assert.rejects(countOriginals(client, revision), /compacted/)
+  }
+})
+
+test('the advice works with several endpoints', full, async (t) => {
+  await using cluster = await startCluster({ args: [...args, quota] })
+  const member = cluster.member(0)
+  const revision = await deleteApp(member.client, 52)
+  const command = ['revert', '/app/', `--to-revision=${revision}`, `--endpoints=${cluster.endpoints}`]
+  await followAdvice((await runKeelsonctl(command, { env: withoutCopy })).stderr, testDirectory(t))
   assert.equal(await countOriginals(member.client), 52)
 })
 
@@ -157,14 +188,12 @@ test('a proxy passes the refusal on, and with a namespace it advises no snapshot
     `--endpoints=${cluster.member(0).endpoint}`,
     '--namespace=/app',
   ])
-  const { status, stderr } = await runKeelsonctl([
-    'revert',
-    '/',
-    `--to-revision=${revision}`,
-    `--endpoints=${proxy.endpoint}`,
-  ])
+  const { status, stderr } = await runKeelsonctl(
+    ['revert', '/', `--to-revision=${revision}`, `--endpoints=${proxy.endpoint}`],
+    { env: withoutCopy },
+  )
   assert.equal(status, 1)
-  assert.match(stderr, /quota of member m1.*against a member instead of the proxy/s)
+  assert.match(stderr, /quota of member m1.*XDG_STATE_HOME is on a writable disk/s)
   assert.doesNotMatch(stderr, /--from-snapshot/)
 })
 
@@ -187,7 +216,9 @@ test('the memory budget counts', full, async () => {
   const member = cluster.member(0)
   const load = { valueBytes: 1, keysPerWrite: 1000, writers: 1 }
   const revertLoad = (revision: number) =>
-    runKeelsonctl(['revert', '/load/', `--to-revision=${revision}`, `--endpoints=${member.endpoint}`])
+    runKeelsonctl(['revert', '/load/', `--to-revision=${revision}`, `--endpoints=${member.endpoint}`], {
+      env: withoutCopy,
+    })
   const few = await rewrite([member.client], { ...load, keys: 15_000 }, 15_000)
   await member.client.call(methods.deleteRange, { key: '/load/', rangeEnd: '/load0' })
   assert.match((await revertLoad(few)).stdout, /15000 changed/)

@@ -161,7 +161,15 @@ const editRequest = fc.record({
     fc.constant(undefined),
     fc.record({
       case: fc.constant('revert'),
-      value: fc.record({ key, prefix: flag, revision: int64, batched: flag, from: key, undo: flag }),
+      value: fc.record({
+        key,
+        prefix: flag,
+        revision: int64,
+        batched: flag,
+        from: key,
+        undo: flag,
+        includeLeased: flag,
+      }),
     }),
     fc.record({ case: fc.constantFrom('copy', 'rename'), value: fc.record({ from: key, to: key, prefix: flag }) }),
     fc.record({

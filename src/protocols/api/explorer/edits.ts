@@ -65,6 +65,7 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
       plan.restore(key, now, old, {
         leaseExists: (id) => reader.state.leases.exists(id),
         dropEndedLeases: revert.dropEndedLeases,
+        includeLeased: revert.includeLeased,
       })
       if (plan.next === '') continue
       if (plan.changes.length === 0) {

@@ -206,7 +206,7 @@ export class Explorer {
   }
 
   #editResponse({ changes, unchanged, digest, next }: EditPlan, revision: number): Wire.EditResponseInit {
-    return { header: header(this.#backend, revision), changes, unchanged, digest, next }
+    return { header: header(this.#backend, revision), changes, unchanged, digest, next, knowsIncludeLeased: true }
   }
 
   #linearize(): Promise<void> {

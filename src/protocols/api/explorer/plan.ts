@@ -16,10 +16,21 @@ export interface LeaseRules {
   readonly leaseExists: (id: bigint) => boolean
   /** If true, a key whose lease no longer exists is restored without a lease. Otherwise the key is skipped. */
   readonly dropEndedLeases: boolean
+  /** If true, keys that `isHeld` are changed too. */
+  readonly includeLeased: boolean
+}
+
+/**
+ * True if a running client owns the key, such as a lock or a service's registration, so that a revert leaves it alone. A key's
+ * lease is live, because the end of a lease deletes its keys. A key that had no lease at the old revision has gained it by the
+ * change that is being reverted, and would expire unless it is restored.
+ */
+export function isHeld(now: Pick<Content, 'lease'> | undefined, old: Pick<Content, 'lease'> | undefined): boolean {
+  return now !== undefined && now.lease !== 0n && old?.lease !== 0n
 }
 
 /** Limits the changes of an edit, because encoding its transaction and sending its preview block the event loop. */
-const changesMax = 10_000
+const defaultChangesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
 const envelopeBytes = 256
 /** The number of unchanged bytes that a preview shows before the first difference. */
@@ -34,11 +45,13 @@ export class EditPlan {
   readonly #success: RequestOp[] = []
   readonly #hash = createHash('sha256')
   readonly #bytesMax: number
+  readonly #changesMax: number
   readonly #batched: boolean
   #bytes = envelopeBytes
 
   /** A change that does not fit fails the plan, unless the plan is `batched`. */
-  constructor(maxRequestBytes: number, { batched = false } = {}) {
+  constructor(maxRequestBytes: number, { batched = false, changesMax = defaultChangesMax } = {}) {
+    this.#changesMax = changesMax
     this.#bytesMax = maxRequestBytes
     this.#batched = batched
   }
@@ -52,12 +65,14 @@ export class EditPlan {
     else this.write(key, now, wanted)
   }
 
-  /** Like `writeIfChanged`, for an old value whose lease may have expired or been revoked. */
+  /** Like `writeIfChanged`, under the rules for leases. */
   restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
-    if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.writeIfChanged(key, now, old)
+    if (isSame(now, old)) this.unchanged++
+    else if (!rules.includeLeased && isHeld(now, old)) this.#skip(key, now, old, true)
+    else if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.write(key, now, old)
     else if (rules.dropEndedLeases) this.writeIfChanged(key, now, { value: old.value, lease: 0n })
     // A lock restored without its lease would be held forever.
-    else this.skip(key, now, old)
+    else this.#skip(key, now, old, false)
   }
 
   /** Like `writeIfChanged`, but writes even if nothing changes. */
@@ -83,8 +98,8 @@ export class EditPlan {
   }
 
   /** Reports a key that differs but is left unchanged. */
-  skip(key: string, now: KeyValue | undefined, wanted: Content): void {
-    this.#add({ key, action: ChangeAction.SKIP, ...beforeAndAfter(now, wanted) }, key.length)
+  #skip(key: string, now: KeyValue | undefined, wanted: Content | undefined, hasLiveLease: boolean): void {
+    this.#add({ key, action: ChangeAction.SKIP, hasLiveLease, ...beforeAndAfter(now, wanted) }, key.length)
   }
 
   /** Identical transactions have the same digest on every member. */
@@ -104,7 +119,7 @@ export class EditPlan {
   /** Returns false if the change is left to the next batch. */
   #add(change: KeyChangeInit & { readonly key: string }, bytes: number): boolean {
     const isTooLarge = this.#bytes + bytes > this.#bytesMax
-    if (!isTooLarge && this.changes.length < changesMax) {
+    if (!isTooLarge && this.changes.length < this.#changesMax) {
       this.#bytes += bytes
       this.changes.push(change)
       return true
@@ -113,7 +128,7 @@ export class EditPlan {
       this.next = change.key
       return false
     }
-    const limit = isTooLarge ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${changesMax} keys`
+    const limit = isTooLarge ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${this.#changesMax} keys`
     throw failure(
       Code.InvalidArgument,
       `keelson: the edit is too large for one transaction, which is limited to ${limit}: split it by using longer prefixes or fewer keys`,

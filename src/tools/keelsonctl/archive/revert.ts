@@ -7,7 +7,8 @@ import { command } from '../shared/command.ts'
 import { readConnectedCluster } from '../shared/connected-cluster.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { checkRevertArguments, revertFlags } from '../shared/revert.ts'
-import { backupRevertFlags, revertKeys, txnKeysMax } from '../shared/revert-keys.ts'
+import { txnKeysMax } from '../shared/revert-batches.ts'
+import { backupRevertFlags, revertKeys } from '../shared/revert-keys.ts'
 import { readArchivedKeys } from './diff.ts'
 import {
   archiveHelp,

@@ -59,5 +59,9 @@ export function formatChanges(session: Session, changes: readonly KeyChange[]): 
 }
 
 export function changesJson(changes: readonly KeyChange[]) {
-  return changes.map(({ action, key }) => ({ action: actionNames.get(action), key: keyToBytes(key) }))
+  return changes.map(({ action, key, hasLiveLease }) => ({
+    action: actionNames.get(action),
+    key: keyToBytes(key),
+    has_live_lease: hasLiveLease || undefined,
+  }))
 }

@@ -1,6 +1,6 @@
 /** The flags, checks and preview that `revert` and `archive revert` share. */
 import { ChangeAction, type EditResponse } from '../../../generated/keelson/explorer.ts'
-import { badArguments } from '../../../platform/command-line/failure.ts'
+import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { changesJson, formatChanges, formatKeyOrValue } from './explorer.ts'
 import { headerJson } from './messages.ts'
@@ -12,13 +12,17 @@ export const revertFlags = {
   exact: bool('treat the argument as a single key, not a prefix'),
   all: bool('revert all keys instead of a prefix'),
   'drop-ended-leases': bool('restore keys whose lease no longer exists, without a lease; by default they are skipped'),
+  'include-leased': bool(
+    'also delete or overwrite keys that now have a lease, such as held locks; by default they are skipped',
+  ),
 }
+export type RevertFlags = FlagValues<typeof revertFlags>
 
 /** Returns the prefix, which is empty with `--all`. */
 export function checkRevertArguments(
   session: Session,
   args: readonly string[],
-  flags: FlagValues<typeof revertFlags>,
+  flags: RevertFlags,
   given: ReadonlySet<string>,
 ): string {
   session.rejectFormats('fields', 'protobuf', 'table')
@@ -31,8 +35,15 @@ export function checkRevertArguments(
   return key
 }
 
+/** Throws unless the previewed changes are those that the user means. */
+export function checkPreview(session: Session, prefix: string, preview: EditResponse, { digest }: RevertFlags): void {
+  if (digest === '') rejectAmbiguousPrefix(session, prefix, preview)
+  else if (digest !== preview.digest)
+    throw new Failure(ExitCode.Error, 'the keys have changed since the preview, and nothing was written: preview again')
+}
+
 /** Rejects an argument that is both a key and a prefix: a user who names /app probably does not mean /apple too. */
-export function rejectAmbiguousPrefix(session: Session, prefix: string, { changes }: EditResponse): void {
+function rejectAmbiguousPrefix(session: Session, prefix: string, { changes }: EditResponse): void {
   const other = changes.find(({ key }) => key !== prefix)
   if (prefix.endsWith('/') || other === undefined || !changes.some(({ key }) => key === prefix)) return
   throw badArguments(
@@ -48,7 +59,12 @@ export function editReport(
 ): Report {
   const skipped = changes.filter(({ action }) => action === ChangeAction.SKIP).length
   const written = changes.length - skipped
-  const rest = `${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped because the lease no longer exists` : ''}`
+  const held = changes.filter(({ hasLiveLease }) => hasLiveLease).length
+  const rest = [
+    `${unchanged} unchanged`,
+    ...(skipped > held ? [`${skipped - held} skipped because the lease no longer exists`] : []),
+    ...(held > 0 ? [`${held} skipped because of a live lease (--include-leased changes such keys too)`] : []),
+  ].join(', ')
   const summary = dryRun
     ? `Dry run: ${written} to change, ${rest}. For exactly these changes: --digest ${digest}`
     : `${written} changed, ${rest}; now at revision ${header?.revision}`

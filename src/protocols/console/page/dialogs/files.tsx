@@ -25,10 +25,11 @@ export function Import() {
       throw new Error(`The file is larger than the limit of ${keyFileLimits.bytesMax >> 20} MiB. Split it.`)
     const prefix = parseEscaped(fields('prefix'))
     const options = { format: findFormat(file.name), flatten: fields('flatten') !== '' }
-    const pairs = readKeyFile(new Uint8Array(await file.arrayBuffer()), options).map(({ key, value }) => ({
-      key: prefix + key,
-      value,
-    }))
+    const all = readKeyFile(new Uint8Array(await file.arrayBuffer()), options)
+    const includesLeased = fields('leased') !== ''
+    const pairs = all
+      .filter(({ isLeased }) => includesLeased || !isLeased)
+      .map(({ key, value }) => ({ key: prefix + key, value }))
     const oversized = pairs.filter(({ key, value }) => key.length + value.length > session().maxRequestBytes)
     if (oversized.length > 0)
       throw new Error(
@@ -37,7 +38,12 @@ export function Import() {
     const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
-    return preview({ title: `Import ${formatQuantity(pairs.length, 'key')}`, name: prefix || 'import', edits })
+    return preview({
+      title: `Import ${formatQuantity(pairs.length, 'key')}`,
+      name: prefix || 'import',
+      edits,
+      leasedKeys: all.length - pairs.length,
+    })
   }
   return (
     <FormDialog title="Import" action="Preview" work={work}>
@@ -53,6 +59,7 @@ export function Import() {
       <Checkbox name="flatten">
         Flatten nested mappings and lists with <code>/</code>
       </Checkbox>
+      <Checkbox name="leased">Also import keys that had a lease, such as locks. They will never expire</Checkbox>
     </FormDialog>
   )
 }
@@ -63,7 +70,9 @@ export function Export({ selection, revision }: { selection: Selection; revision
     const format = fields('format') as FileFormat
     const pairs = await collectPages(readPages(selection, revision))
     download(downloadFileName(selection.key, format), writeKeyFile(pairs, format))
-    return `Exported ${formatQuantity(pairs.length, 'key')}.`
+    const leased = pairs.filter(({ isLeased }) => isLeased).length
+    const marks = leased > 0 ? ` An import skips the ${formatQuantity(leased, 'key')} marked as leased.` : ''
+    return `Exported ${formatQuantity(pairs.length, 'key')}.${marks}`
   }
   const columns = {
     Key: ({ key }: Pair) => <KeyText bytes={key} />,
@@ -72,8 +81,8 @@ export function Export({ selection, revision }: { selection: Selection; revision
   return (
     <FormDialog wide title="Export" action="Download" work={work}>
       <p>
-        Export <SelectionText selection={selection} /> at {revision ? `revision ${revision}` : 'the current revision'},
-        without leases.
+        Export <SelectionText selection={selection} /> at {revision ? `revision ${revision}` : 'the current revision'}.
+        Keys that have a lease are marked, and an import skips them by default.
       </p>
       <Loaded load={first}>
         {({ kvs, count, more }) => (

@@ -25,6 +25,10 @@ interface Plan {
   readonly edits: readonly Edit[]
   /** The URL to navigate to afterwards. */
   readonly next?: string
+  /** The number of keys that an import has left out, because they had a lease. */
+  readonly leasedKeys?: number
+  /** Repeats the preview of a revert with the keys that have a live lease, if no form has offered that. */
+  readonly includeLeased?: () => void
 }
 
 const resumeAdvice = 'To resume, repeat the same action. Keys that are already written stay as they are.'
@@ -59,10 +63,15 @@ function sizeChanges(preview: EditResponse | undefined): SizeChange[] {
 function describeHazard(edit: Edit | undefined, previews: readonly EditResponse[]): string | undefined {
   const response = previews.at(-1)
   if (edit === undefined || !('revert' in edit) || !response?.hazard) return undefined
-  const { key, prefix = false, revision, drop_ended_leases = false, undo } = edit.revert
+  const { key, prefix = false, revision, drop_ended_leases = false, include_leased = false, undo } = edit.revert
   const revert = {
     key: new TextDecoder().decode(Uint8Array.from(decodeBase64(key), (byte) => byte.charCodeAt(0))),
-    ...{ isPrefix: prefix, revision: Number(revision), dropsEndedLeases: drop_ended_leases },
+    ...{
+      isPrefix: prefix,
+      revision: Number(revision),
+      dropsEndedLeases: drop_ended_leases,
+      includesLeased: include_leased,
+    },
     largestBytes: previews
       .flatMap(sizeChanges)
       .reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),
@@ -99,8 +108,10 @@ function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; un
         rows={changes}
         empty="There is nothing to change."
         columns={{
-          Change: ({ action }) => (
-            <Badge tone={tones[action]}>{action === 'SKIP' ? 'skip: lease ended' : action.toLowerCase()}</Badge>
+          Change: ({ action, has_live_lease }) => (
+            <Badge tone={tones[action]}>
+              {action === 'SKIP' ? `skip: ${has_live_lease ? 'live lease' : 'lease ended'}` : action.toLowerCase()}
+            </Badge>
           ),
           Key: ({ key }) => <KeyText bytes={decodeBase64(key)} />,
           Now: (change) => excerpt(change.before, change.before_bytes, change.offset),
@@ -115,14 +126,37 @@ function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; un
   )
 }
 
-function Preview({ title, name, edits, next, previews }: Plan & { previews: readonly EditResponse[] }) {
+function Preview({
+  title,
+  name,
+  edits,
+  next,
+  leasedKeys = 0,
+  includeLeased,
+  previews,
+}: Plan & { previews: readonly EditResponse[] }) {
   const changes = edits.flatMap((edit, i) => {
     const revision = int64ToNumber(previews[i]?.header.revision)
     return previews[i]?.changes?.map((change) => ({ ...change, edit, revision })) ?? []
   })
   const writes = changes.filter(({ action }) => action !== 'SKIP')
+  const heldKeys = changes.filter(({ has_live_lease }) => has_live_lease).length
   const list = (
-    <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
+    <>
+      {heldKeys > 0 && (
+        <Notice>
+          <p>
+            This skips {formatQuantity(heldKeys, 'key')} with a live lease, such as a held lock or a running service's
+            registration.
+          </p>
+          {includeLeased && <Button onClick={includeLeased}>Include keys with a live lease</Button>}
+        </Notice>
+      )}
+      {leasedKeys > 0 && (
+        <Notice>This skips {formatQuantity(leasedKeys, 'key')} that had a lease, and would never expire here.</Notice>
+      )}
+      <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
+    </>
   )
   // A refresh may replace the previews with those of the remaining changes, and the count then starts again.
   const applied = useMemo(() => new Set<number>(), [previews])

@@ -31,6 +31,7 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
       prefix,
       revision: fields('revision'),
       drop_ended_leases: fields('ended') !== '',
+      include_leased: fields('leased') !== '',
       batched: true,
     }
     const next = buildPageUrl(prefix ? 'keys' : 'history', key)
@@ -45,6 +46,7 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
       {revision === undefined && <Timeline revision={chosen} onChange={setChosen} />}
       <Field label="Revision" name="revision" type="number" initial={chosen} required />
       <Checkbox name="ended">Also restore keys whose lease has ended, without a lease</Checkbox>
+      <Checkbox name="leased">Also delete or overwrite keys with a live lease, such as held locks</Checkbox>
     </FormDialog>
   )
 }
@@ -63,8 +65,19 @@ export function RestorePreview({
   undo?: boolean
 }) {
   const title = undo ? `Undo revision ${revision + 1}` : `Restore revision ${revision}`
-  const revert = { key: btoa(prefix), prefix: true, revision: String(revision), batched: true, undo }
-  const load = useLoad(() => preview({ title, name: prefix, edits: [{ revert }] }), revert)
+  const [isIncluded, setIncluded] = useState(false)
+  const revert = {
+    key: btoa(prefix),
+    prefix: true,
+    revision: String(revision),
+    batched: true,
+    undo,
+    include_leased: isIncluded,
+  }
+  const load = useLoad(
+    () => preview({ title, name: prefix, edits: [{ revert }], includeLeased: () => setIncluded(true) }),
+    revert,
+  )
   // If the member went down during the restore, the reload fails too. The old preview then stays, with its advice.
   const latest = useRef(load.value)
   latest.current = load.value ?? latest.current

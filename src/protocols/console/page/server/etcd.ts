@@ -73,6 +73,7 @@ export function decodeKeyValue(kv: WireKeyValue): KeyValue {
     modRevision: int64ToNumber(kv.mod_revision),
     version: int64ToNumber(kv.version),
     lease: kv.lease,
+    isLeased: kv.lease !== undefined,
   }
 }
 
