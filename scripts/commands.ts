@@ -142,6 +142,7 @@ const groups: Readonly<Record<string, Group>> = {
       chart: ['test/bench/sick-member/chart-main.ts', "draws the README's chart from the results of sick-member"],
       client: ['test/bench/client.ts', 'the TypeScript client, compared with etcd3'],
       archive: ['test/bench/archive.ts', 'the memory and lag of the archiver, and the speed of a restore'],
+      revert: ['test/bench/revert.ts', '[KEYS [VALUE_BYTES [ROUNDS]]]: CPU time of a revert, compared with an import'],
       'archive-age': [
         'test/bench/archive-age.ts',
         'restores and starts with an old archive in S3, against the last release',

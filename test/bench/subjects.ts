@@ -116,3 +116,10 @@ export function cpuSeconds(pids: readonly number[]): number {
   }
   return ticks / ticksPerSecond
 }
+
+/** Total CPU time of this process's children that have exited, which are fields 16 and 17. */
+export function endedChildrenCpuSeconds(): number {
+  const stat = readFileSync('/proc/self/stat', 'utf8')
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond
+}

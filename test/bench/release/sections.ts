@@ -32,6 +32,7 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
     tracing: goClient('tracing-1,tracing-3 --no-etcd --pairs 3'),
     archive: ['bench -- archive 30'],
     'archive-age': ['bench -- archive-age'],
+    revert: ['bench -- revert'],
     encryption: ['bench -- snapshot --megabytes 300'],
     client: ['bench -- client --in-flight 1,100'],
   },

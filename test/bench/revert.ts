@@ -1,0 +1,45 @@
+/** The CPU time of importing keys, and of reverting their deletion, for the member and `keelsonctl` together. Needs Linux. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { Client } from '../../src/client/index.ts'
+import { KeelsonProcess } from '../support/keelson-process.ts'
+import { runKeelsonctl } from '../support/run-keelsonctl.ts'
+import { temporaryDirectory } from '../support/temporary-directory.ts'
+import { formatDecimal, formatInteger, median } from './figures.ts'
+import { cpuSeconds, endedChildrenCpuSeconds } from './subjects.ts'
+
+const [keys = 100_000, valueBytes = 100, rounds = 3] = process.argv.slice(2).map(Number)
+/** The member writes rows to its engine in the background. */
+const settleMs = 2000
+
+async function measureRound(): Promise<number> {
+  await using directory = await temporaryDirectory()
+  await using member = await KeelsonProcess.start({ dataDir: join(directory.path, 'data') })
+  await using client = new Client({ endpoints: member.endpoint, requestTimeoutMs: 60_000 })
+  const measure = async (...args: string[]): Promise<number> => {
+    await delay(settleMs)
+    const [memberBefore, toolBefore] = [cpuSeconds([member.pid]), endedChildrenCpuSeconds()]
+    const env = { XDG_STATE_HOME: directory.path }
+    const { status, stdout, stderr } = await runKeelsonctl([...args, `--endpoints=${member.endpoint}`], { env })
+    assert.ok(status === 0 && stdout.includes(`\n${keys} changed`), stderr)
+    await delay(settleMs)
+    const [own, tool] = [cpuSeconds([member.pid]) - memberBefore, endedChildrenCpuSeconds() - toolBefore]
+    console.log(
+      `${args[0]}: ${formatDecimal(own + tool)} s (member ${formatDecimal(own)}, keelsonctl ${formatDecimal(tool)})`,
+    )
+    return own + tool
+  }
+  const file = join(directory.path, 'keys.json')
+  const pairs = Array.from({ length: keys }, (_, i) => ({ key: `/app/${i}`, value: String(i).padEnd(valueBytes, 'v') }))
+  writeFileSync(file, JSON.stringify(pairs))
+  const importSeconds = await measure('import', file)
+  const { header } = await client.kv.delete('/app/', { prefix: true })
+  return (await measure('revert', '/app/', `--to-revision=${header.revision - 1}`)) / importSeconds
+}
+
+console.log(`CPU time for ${formatInteger(keys)} keys with values of ${formatInteger(valueBytes)} bytes`)
+const ratios: number[] = []
+for (let round = 0; round < rounds; round++) ratios.push(await measureRound())
+console.log(`revert / import: ${median(ratios).toFixed(2)}`)
