@@ -292,6 +292,16 @@ export async function writeFileAtomically(
   }
 }
 
+/** Durably gives a file a second name, which must be unused. The file keeps its first name if the file system allows that. */
+export async function addFileName(name: string, secondName: string): Promise<void> {
+  await link(name, secondName).catch((error: unknown) => {
+    if (errorCode(error) === 'EEXIST') throw error
+    // Some file systems have no hard links, and Linux forbids one to another user's file.
+    return rename(name, secondName)
+  })
+  await realFiles.syncDirectory(dirname(name))
+}
+
 export const fileStore: SnapshotStore = {
   write: (name, chunks) => writeFileAtomically(name, chunks),
   async create(name, bytes) {

@@ -7,13 +7,17 @@
  *  2. That name belongs to no series, so retention and the search for the latest backup never see it.
  */
 import { randomBytes } from 'node:crypto'
-import { link, lstat, rename } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { lstat } from 'node:fs/promises'
 import { errorMessage } from '../../base/error-message.ts'
-import { errorCode } from '../../platform/io/files.ts'
-import { realFiles } from '../../platform/io/real-files.ts'
 import { IdentityNeeded } from '../backup/age-file.ts'
-import { copyChunks, findObjectFault, isDenied, isS3, type SnapshotStore } from '../backup/snapshot-store.ts'
+import {
+  addFileName,
+  copyChunks,
+  findObjectFault,
+  isDenied,
+  isS3,
+  type SnapshotStore,
+} from '../backup/snapshot-store.ts'
 import { nameSnapshot, openHistory } from './catalog.ts'
 import { findLostWrites, type SnapshotState } from './continuity.ts'
 import { readOriginFile } from './origin-file.ts'
@@ -90,10 +94,5 @@ async function compare(
 /** S3 cannot rename, and its copy request is limited to 5 GB. A copy through this process needs no further permission. */
 async function addName({ store, signal }: Destination, name: string, keptName: string): Promise<void> {
   if (isS3(name)) return store.write(keptName, copyChunks(store, name, signal))
-  await link(name, keptName).catch((error: unknown) => {
-    if (errorCode(error) === 'EEXIST') throw error
-    // Some file systems have no hard links, and Linux forbids one to another user's file.
-    return rename(name, keptName)
-  })
-  await realFiles.syncDirectory(dirname(name))
+  await addFileName(name, keptName)
 }

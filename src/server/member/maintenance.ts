@@ -42,6 +42,10 @@ export class Maintenance implements MaintenancePort {
     return this.#parts.machine.membership.replica.phase === ReplicaPhase.DIVERGED
   }
 
+  get isSuperseded(): boolean {
+    return this.#parts.machine.alarms.isSuperseded
+  }
+
   alarms(): readonly Alarm[] {
     return this.#parts.machine.alarms.list()
   }

@@ -89,8 +89,11 @@ export function toPromise<T = void>(
   return new Promise((resolve, reject) => start((error, result) => (error ? reject(error) : resolve(result as T))))
 }
 
-/** What a read covers. On a replica, `keys` also waits to catch up with the source, and `cluster` does not. */
-export type ReadScope = 'keys' | 'cluster'
+/**
+ * What a read covers. On a replica, `keys` and `history` also wait to catch up with the source, and `cluster` does not. A cluster
+ * that a promoted standby has superseded rejects `keys`, which are the current ones.
+ */
+export type ReadScope = 'keys' | 'history' | 'cluster'
 
 export interface MemberInfo {
   readonly id: bigint
@@ -272,6 +275,8 @@ export interface ClusterPort {
 }
 
 export interface MaintenancePort {
+  /** True once a promoted standby has told this cluster that it is the primary now. */
+  readonly isSuperseded?: boolean
   alarms(): readonly Alarm[]
   status(): StatusInfo
   /** A CRC of this member's whole engine, for tests. */

@@ -1,5 +1,6 @@
-/** Decides how a member serves a transaction. */
-import type { RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
+/** Decides how a member serves a transaction or a read. */
+import type { RangeRequest, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
+import type { ReadScope } from './member-port.ts'
 
 /** The ways to serve a request. Each also satisfies the requests that a lower one can serve. */
 export const TxnRoute = {
@@ -24,6 +25,21 @@ export function routeTxn(request: TxnRequest): TxnRoute {
  */
 export function onlyCompares({ compare, success, failure }: TxnRequest): boolean {
   return compare.length > 0 && success.length === 0 && failure.length === 0
+}
+
+/**
+ * Two reads say nothing about the current keys: one at a given revision, and the count of the key `\0`, with which a standby and
+ * an archiver ask for the revision. They are the only linearizable reads that those programs send for themselves, also in 0.8.
+ */
+export function getRangeScope({ key, rangeEnd, revision, countOnly }: RangeRequest): ReadScope {
+  return revision > 0 || (countOnly && key === '\0' && rangeEnd === '') ? 'history' : 'keys'
+}
+
+/** For a transaction that only reads. */
+export function getTxnScope({ compare, success }: TxnRequest): ReadScope {
+  const isHistory = ({ request }: RequestOp): boolean =>
+    request?.case === 'requestRange' && getRangeScope(request.value) === 'history'
+  return compare.length === 0 && success.every(isHistory) ? 'history' : 'keys'
 }
 
 function raiseRoute(from: TxnRoute, ops: readonly RequestOp[]): TxnRoute {

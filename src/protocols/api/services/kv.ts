@@ -28,11 +28,11 @@ import type {
 } from '../../../state/mvcc/types/requests.ts'
 import { putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
 import { header } from '../calls/header.ts'
-import type { Done, MemberPort } from '../calls/member-port.ts'
+import type { Done, MemberPort, ReadScope } from '../calls/member-port.ts'
 import { sendAll } from '../calls/send-all.ts'
 import { type Handlers, type ResponseStream, runOrFail, type UnaryCall } from '../calls/service.ts'
 import { StreamAccess, toPermission } from '../calls/stream-access.ts'
-import { routeTxn, TxnRoute } from '../calls/txn-route.ts'
+import { getRangeScope, getTxnScope, routeTxn, TxnRoute } from '../calls/txn-route.ts'
 import { ClientRead } from '../responses/client-read.ts'
 import { LargeResponseSender, readStreamedChunk } from '../responses/large-responses.ts'
 import { rangeReturnsValues, txnReturnsValues, writeReturnsValues } from '../responses/response-shape.ts'
@@ -60,7 +60,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
           request.rangeEnd === '' ? read() : whenMayScan(backend, call, read),
         )
       if (request.serializable) start()
-      else afterLinearize(backend, call, start)
+      else afterLinearize(backend, call, getRangeScope(request), start)
     },
 
     rangeStream(request, stream) {
@@ -68,7 +68,7 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
       if (rejection !== undefined) return stream.end(rejection)
       const start = (): void => sendAll(stream, rangeChunks(backend, request, stream))
       if (request.serializable) return start()
-      backend.linearize(stream, (error) => (error === undefined ? start() : stream.end(error)))
+      backend.linearize(stream, (error) => (error === undefined ? start() : stream.end(error)), getRangeScope(request))
     },
 
     put(request, call) {
@@ -101,7 +101,9 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
             whenMayScan(backend, call, () => serveReadTxn(backend, request, call, largeResponses))
           else backend.propose({ case: 'txn', value: request }, call, respondToWrite(backend, call, sendTxn))
         })
-      if (route === TxnRoute.Linearized) afterLinearize(backend, call, start)
+      if (route === TxnRoute.Linearized) afterLinearize(backend, call, getTxnScope(request), start)
+      else if (route === TxnRoute.Local && comparesSupersededKeys(backend, request))
+        call.fail(new RequestError('Superseded'))
       else start()
     },
 
@@ -116,8 +118,13 @@ export function kvHandlers(backend: MemberPort): Handlers<typeof KvService> {
   }
 }
 
-function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, read: () => void): void {
-  backend.linearize(call, (error) => (error === undefined ? runOrFail(call, read) : call.fail(error)))
+function afterLinearize<T>(backend: MemberPort, call: UnaryCall<T>, scope: ReadScope, read: () => void): void {
+  backend.linearize(call, (error) => (error === undefined ? runOrFail(call, read) : call.fail(error)), scope)
+}
+
+/** A comparison could confirm a lock that another client holds at the new primary, even if the reads are serializable. */
+function comparesSupersededKeys(backend: MemberPort, { compare }: TxnRequest): boolean {
+  return compare.length > 0 && backend.maintenance.isSuperseded === true
 }
 
 /**

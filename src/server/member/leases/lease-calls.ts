@@ -19,7 +19,8 @@ import type { Lessor, LessorOptions } from './lessor.ts'
 const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged', 'DiskStalled', 'Stopped'])
 const retryMs = 50
 
-export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {
+export interface LeaseCallsOptions
+  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source' | 'isSuperseded'> {
   /** Whether clients may know of writes that this leader has not applied, and that change the response to a TTL query. */
   readonly mayHaveUnappliedWrites: (id: bigint, withKeys: boolean) => boolean
   readonly auth: Pick<Access, 'checkRenewal'>
@@ -60,6 +61,8 @@ export class LeaseCalls {
         }
         return { ttlSeconds: await lessor.renew(id) }
       }
+      // A leader of 0.8 would renew the lease.
+      if (this.#options.isSuperseded?.()) throw new RequestError('Superseded')
       const ttlSeconds = await this.#renewals.renew(id, caller)
       if (ttlSeconds === denialTtls.PermissionDenied) throw new RequestError('PermissionDenied')
       if (ttlSeconds === denialTtls.InvalidAuthToken) throw new RequestError('InvalidAuthToken')

@@ -71,6 +71,7 @@ export class MemberLeases implements LeasesPort {
     this.#catchUpAsNewLeader = () => (leadership.isLeader && appliesEarlierTerm() ? confirmLeader() : undefined)
     // A deposed leader forwards its calls at once, instead of waiting for its own disk.
     const confirmWhileLeader: typeof confirmLeader = (options) => leadership.untilLeaderChanges(confirmLeader(options))
+    const isSuperseded = (): boolean => machine.alarms.isSuperseded
     this.lessor = new Lessor({
       clock: parts.leaseClock ?? clock,
       leases: machine.leases,
@@ -93,6 +94,7 @@ export class MemberLeases implements LeasesPort {
         this.expired++
       },
       tracer: parts.tracer,
+      isSuperseded,
       source,
     })
     this.calls = new LeaseCalls({
@@ -114,6 +116,7 @@ export class MemberLeases implements LeasesPort {
         appliesEarlierTerm() || (withKeys ? visibleIndex() > machine.appliedIndex : mayBeRevoked(id)),
       stopping,
       source,
+      isSuperseded,
     })
     this.deadlines = new DeadlineTransfer({
       clock,

@@ -145,7 +145,11 @@ class WatchCall {
     try {
       // A watch without a start revision begins after the current revision. That must not be older than anything the
       // client has seen on any member, so in this case the read is linearizable.
-      if (fromNow) return await read(false)
+      // A member that knows of its standby's promotion rejects that read, and already has the cluster's last write.
+      if (fromNow)
+        return await read(false).catch((error: unknown) =>
+          hasReason(error, 'Superseded') ? read(true) : Promise.reject(error),
+        )
       return await read(true).catch((denial: unknown) => {
         if (!hasReason(denial, 'PermissionDenied')) throw denial
         // The member may lack a grant. If it cannot catch up, its denial stands.
