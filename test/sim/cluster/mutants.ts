@@ -228,7 +228,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     patch(
       'protocols/api/explorer/plan.ts',
       'if (old === undefined ||',
-      'if (BROKEN && !old) return; if (old === undefined ||',
+      'if (BROKEN && !old) return; else if (old === undefined ||',
     ),
   ],
   'quota-usage-wrong-after-start': [
