@@ -8,6 +8,7 @@ import assert from 'node:assert/strict'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { defaultRevisionBump } from '../../src/state/mvcc/types/revision-bump.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { SimulatedDisk } from '../support/simulated/disk.ts'
@@ -28,6 +29,8 @@ interface Case {
   readonly act?: (client: TestClient) => Promise<unknown>
   /** Keys that must exist afterwards. */
   readonly keys: readonly string[]
+  /** How often revisions must have been skipped afterwards. */
+  readonly skips?: number
 }
 
 /** Prepares the data of a killed member that holds `keys`, some with many revisions. */
@@ -38,6 +41,15 @@ function memberWith(...args: readonly string[]): (dataDir: string) => Promise<vo
     for (let round = 0; round < 5; round++) for (const key of keys) await client.put(key, `${round}`.repeat(1000))
     await server.kill()
   }
+}
+
+/** Like `memberWith`, in a cluster whose other voter is lost. */
+async function survivorWith(dataDir: string): Promise<void> {
+  await memberWith()(dataDir)
+  await using server = await KeelsonProcess.start({ dataDir })
+  using client = new TestClient(server.endpoint)
+  await client.call(methods.memberAdd, { peerUrls: [`unix://${dataDir}/lost`] })
+  await server.kill()
 }
 
 async function etcdWith(dataDir: string): Promise<void> {
@@ -57,7 +69,7 @@ const cases: readonly Case[] = [
   { name: "a start that migrates etcd's files", before: etcdWith, keys },
   { name: 'a start that switches the storage engine', before: memberWith(), args: [toMemory], keys },
   { name: 'a start that switches back to RocksDB', before: memberWith(toMemory), keys },
-  { name: 'a start with --force-new-cluster', before: memberWith(), args: ['--force-new-cluster'], keys },
+  { name: 'a start with --force-new-cluster', before: survivorWith, args: ['--force-new-cluster'], keys, skips: 1 },
   {
     name: 'a defragmentation',
     before: memberWith(),
@@ -66,7 +78,7 @@ const cases: readonly Case[] = [
   },
 ]
 
-for (const { name, before, args = [], act, keys: want } of cases) {
+for (const { name, before, args = [], act, keys: want, skips = 0 } of cases) {
   test(`${name} survives a crash at any point`, async (t) => {
     const end = CrashInjector.prepare()
     if (typeof end === 'string') return t.skip(end)
@@ -101,9 +113,10 @@ for (const { name, before, args = [], act, keys: want } of cases) {
       await runUntilCrash(dataDir, change)
       await using server = await KeelsonProcess.start({ dataDir, args })
       using client = new TestClient(server.endpoint)
-      const { kvs } = await client.call(methods.range, { key: '\0', rangeEnd: '\0' })
+      const { kvs, header } = await client.call(methods.range, { key: '\0', rangeEnd: '\0' })
       const found = kvs.map(({ key }) => key)
       assert.deepEqual(found, want.toSorted(), `ended before change ${change} of ${changes}`)
+      assert.equal(Math.floor((header?.revision ?? 0) / defaultRevisionBump), skips, `ended before change ${change}`)
       await client.put('after', 'v')
     }
     t.diagnostic(`${changes} changes`)

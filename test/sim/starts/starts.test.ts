@@ -218,7 +218,8 @@ test('a received snapshot is installed together with its log, or not at all', as
         )
       })
       assert.deepEqual(await files.list(`${dataDir}/member`), [
-        `before-skip.${want.length + 1}.snap`,
+        // Only the old state has another voter.
+        ...(want === keys ? ['before-skip.5.snap'] : []),
         'compared.json',
         'force-new-cluster.done',
         'known.none.none',

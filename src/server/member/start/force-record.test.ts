@@ -4,6 +4,8 @@ import { test } from 'node:test'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { realClock } from '../../../platform/io/clock.ts'
+import { unbounded } from '../../../state/cluster/origin.ts'
+import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
 import type { StartConfig } from './prepare-start.ts'
 
 function elsewhere(member: TestHost) {
@@ -31,7 +33,10 @@ test('a forgotten --force-new-cluster removes no member, until its file is delet
   assert.deepEqual([await restart(a, false), await restart(a, true)], [2, 1])
   for (const name of ['d', 'e']) {
     await add(name)
+    const before = a.host.revision
     assert.equal(await restart(a, 'byController'), 1)
+    assert.equal(a.host.revision, before + defaultRevisionBump)
+    assert.equal(a.host.member.machine.membership.origin.predecessors[0]?.timeMs, unbounded)
   }
 })
 
