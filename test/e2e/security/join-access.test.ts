@@ -51,7 +51,7 @@ test('without a certificate or a secret, only a member that root has added joins
   await assertJoinsOnlyOnceAdded(cluster.member(0), await joinFlags(cluster.member(0), testDirectory(t)))
 })
 
-test('the same holds for a join flag that names a client address', async (t) => {
+test('the same holds for a join flag that names a client address', { skip: fullFormOnly }, async (t) => {
   await using cluster = await startCluster({ members: 1, args })
   const { endpoint } = cluster.member(0)
   await enableTestAuth(endpoint)

@@ -36,7 +36,7 @@ function AddStep({ command }: { command: string }) {
       </p>
       <pre class="command">{command}</pre>
       <div class="row">
-        <CopyButton name="member add command" bytes={encodeText(command)} />
+        <CopyButton name="command" bytes={encodeText(command)} />
       </div>
     </>
   )
