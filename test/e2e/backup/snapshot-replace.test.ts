@@ -50,7 +50,7 @@ for (const flags of [[], [recipient]]) {
   })
 }
 
-test('a renamed file belongs to no series, and is not pruned', async (t) => {
+test('a renamed file belongs to no series, and is not pruned', { skip: fullFormOnly }, async (t) => {
   const directory = testDirectory(t)
   const [name, pattern] = [join(directory, 'k-20200101T000000Z.db'), join(directory, 'k-{time}.db')]
   await save(name, reinstalled)

@@ -50,7 +50,7 @@ async function assertConfirmsNothing(endpoint: string, lease: bigint): Promise<v
 }
 
 test('the former source confirms nothing once the promotion is committed, until it is disarmed', async () => {
-  await using sites = await startSites({})
+  await using sites = await startSites({ args: [...args, '--http-api=meta'] })
   const { old, atOld, calls, lease } = sites
   const fence = { memberId: 1n << 40n, alarm: AlarmType.CORRUPT }
   await atOld.call(MaintenanceService.methods.alarm, { ...fence, action: AlarmAction.ACTIVATE })
@@ -61,6 +61,9 @@ test('the former source confirms nothing once the promotion is committed, until 
   await calls.promote({ ignoreClients: true })
   await calls.forget()
   await assertConfirmsNothing(old.member(0).endpoint, lease)
+  const fetchKey = async (query: string) => (await fetch(`${sites.urls[0]}/lock/holder${query}`)).text()
+  assert.match(await fetchKey(''), /a promoted standby has replaced/)
+  assert.equal(await fetchKey('?level=local'), 'first')
   await atOld.maintenance.disarm()
   assert.equal(await atOld.get('lock/holder'), 'first')
 })
