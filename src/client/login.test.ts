@@ -23,6 +23,15 @@ test('only an error about the token discards it', async () => {
   }
 })
 
+test('a denial causes a login only if the call had no token', async () => {
+  const login = new Login()
+  const denial = new RequestError('PermissionDenied')
+  await login.refresh(undefined, () => Promise.reject(new RequestError('AuthNotEnabled')))
+  assert.deepEqual([login.reject(denial, undefined), login.isCurrent], [true, false])
+  await login.refresh(undefined, grant('token'))
+  assert.deepEqual([login.reject(denial, 'token'), login.isCurrent], [false, true])
+})
+
 test('calls to one endpoint share a login, which does not delay other endpoints', async () => {
   const login = new Login()
   const hung = login.refresh('a', () => new Promise(() => {}))

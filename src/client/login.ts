@@ -39,7 +39,9 @@ export class Login {
   /** Returns true if the error says that `token` is stale. The token is then discarded, unless it was replaced already. */
   reject(error: unknown, token: string | undefined): boolean {
     const reason = reasonOf(error)
-    if (reason === undefined || !staleTokenReasons.has(reason)) return false
+    // Authentication has been enabled since the login, so the client's certificate was judged instead of its user.
+    const lacksToken = reason === 'PermissionDenied' && token === undefined
+    if (!lacksToken && (reason === undefined || !staleTokenReasons.has(reason))) return false
     if (token === this.#token) this.#isCurrent = false
     return true
   }
