@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { AccessCluster } from '../../../test/support/fakes/access-cluster.ts'
+import { PermissionType } from '../../generated/authpb/auth.ts'
 import { applyPlan } from './apply.ts'
 import { describeChange } from './change.ts'
 import { exportDeclaration } from './export.ts'
 import { parseDeclaration } from './parse.ts'
+import { diffPermissions } from './permissions.ts'
 import { type PasswordCheck, type PlanInput, planAccess } from './plan.ts'
 import { needsPasswordOf } from './state.ts'
 
@@ -52,6 +54,18 @@ test('a declaration gives an application its prefix, and authentication is enabl
     'enable authentication',
   ])
   assert.deepEqual([cluster.can('shop', 'write', '/shop/a'), cluster.can('shop', 'read', '/shoq')], [true, false])
+})
+
+test('a permission is lowered without a revocation, unless the server needs one', () => {
+  const { READ, READWRITE } = PermissionType
+  const single = { key: 'a', rangeEnd: '', permType: READ }
+  const range = { key: 'a', rangeEnd: 'b', permType: READWRITE }
+  const lower = (replacesGrants: boolean) =>
+    diffPermissions('r', [single, range], [single, { ...range, permType: READ }], replacesGrants).flatMap(
+      ({ commands }) => commands.map((command) => command.case),
+    )
+  assert.deepEqual(lower(true), ['authRoleGrantPermission'])
+  assert.deepEqual(lower(false), ['authRoleRevokePermission', 'authRoleGrantPermission'])
 })
 
 test('a user without its password stays as it is, and keeps authentication off', async () => {

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { breaksEtcdRestart, level, normalizeGatewayError } from './allowed-differences.ts'
 import { ComparedServer, type Server, type StepResult } from './compared-server.ts'
 import { limits } from './draw/basics.ts'
-import { dropKeysOnlyLeases, lowerPermission, repeatClaim, spellOutSortOrders } from './etcd-bugs.ts'
+import { dropKeysOnlyLeases, lowerPermission, mayEndAccess, repeatClaim, spellOutSortOrders } from './etcd-bugs.ts'
 import type { Step } from './step.ts'
 
 const args = [
@@ -64,8 +64,9 @@ export async function firstDifference(
   for (const [i, step] of steps.entries()) {
     if (step.does === 'restart' && !restarts) continue
     // Compare watches first: canceling a watch or stopping the server drops the responses in flight.
-    const watched = step.does === 'call' ? undefined : await watchesDiffer(etcd, keelson)
+    const watched = step.does === 'call' && !mayEndAccess(step) ? undefined : await watchesDiffer(etcd, keelson)
     if (watched !== undefined) return { ...watched, steps: i }
+    if (mayEndAccess(step)) for (const server of [etcd, keelson]) server.closeWatches()
     const answers = await Promise.all([etcd.do(spellOutSortOrders(step)), keelson.do(step)])
     if (breaksEtcdRestart(step, answers[0])) restarts = false
     await lowerPermission(etcd, step, answers[0])

@@ -87,6 +87,11 @@ export class ComparedServer {
     }
   }
 
+  closeWatches(): void {
+    for (const record of this.#watches.values()) record.close()
+    this.#watches.clear()
+  }
+
   /** Everything that the watch streams have received. */
   get watched(): unknown {
     return Object.fromEntries([...this.#watches].map(([stream, record]) => [stream, this.#plain(record.told)]))

@@ -13,6 +13,14 @@ import type { Step } from './step.ts'
 
 const { roleGet, roleGrantPermission, roleRevokePermission } = AuthService.methods
 
+/** etcd's watches outlive their access, so both servers' are closed before a step that can end it. */
+export function mayEndAccess(step: Step): boolean {
+  return (
+    step.does === 'call' &&
+    /\/(AuthEnable|(User|Role)(Delete|Revoke|ChangePassword|GrantPermission))/.test(step.method.path)
+  )
+}
+
 /** A grant on etcd may keep the range's higher permission. Revokes the range and grants it again in that case. */
 export async function lowerPermission(etcd: ComparedServer, step: Step, result: StepResult | undefined): Promise<void> {
   if (step.does !== 'call' || step.method !== roleGrantPermission || !(result && 'messages' in result)) return

@@ -35,6 +35,10 @@ export class WatchRecord {
     })
   }
 
+  close(): void {
+    this.#stream.cancel()
+  }
+
   get told(): Readonly<Record<string, readonly unknown[]>> {
     return this.#told
   }

@@ -53,13 +53,11 @@ test('a denied watch is canceled with a reason, while the stream and its other w
   stream.write(create('ann/1'))
   assert.equal((await reader.next()).created, true)
 
-  // Permissions are checked only at creation, so revoking the role does not cancel the watch.
+  stream.write(create('other'))
+  assert.match((await reader.next()).cancelReason, /permission denied$/)
   await using root = new Client({ endpoints: [server.endpoint], credentials: rootLogin })
-  await root.auth.revokeRole('ann', 'r')
   await root.kv.put('ann/1', 'x')
   assert.equal((await reader.next()).events[0]?.kv?.value.toString(), 'x')
-  stream.write(create('ann/1'))
-  assert.match((await reader.next()).cancelReason, /permission denied$/)
   stream.cancel()
   await reader.next().catch(() => undefined)
 

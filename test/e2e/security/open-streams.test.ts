@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
+import { Etcd3 } from 'etcd3'
 import { WebSocket } from 'ws'
 import { errorTable } from '../../../src/base/errors.ts'
 import { Client } from '../../../src/client/index.ts'
@@ -9,6 +10,7 @@ import type { MethodDefinition } from '../../../src/generated/runtime/service.ts
 import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { withDeadline } from '../../support/deadline.ts'
 import { etcdctlMissing, etcdctlStream } from '../../support/etcdctl.ts'
 import { eventually, pollUntil } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
@@ -132,7 +134,7 @@ test('streams on every interface end with their access, and clients that still h
     for (const { batches, etcdctl } of resumers) {
       const found: string[] = []
       while (found.length < expected.length)
-        for (const { kv } of (await batches.next()).value.events) found.push(String(kv.value))
+        for (const { kv } of (await withDeadline('the client resumes', batches.next())).value.events) found.push(String(kv.value))
       assert.deepEqual(found, expected)
       const lines = expected.flatMap((value) => ['PUT', key, value])
       if (etcdctl !== undefined) assert.deepEqual(await etcdctl.take(lines.length), lines)
@@ -174,6 +176,24 @@ test('streams on every interface end with their access, and clients that still h
     await root.auth.changePassword(annLogin.user, annLogin.password)
     await put()
     await assertResumed()
+  })
+
+  await t.test('etcd3 loses the watch whose permission is revoked, and resumes the next one', async () => {
+    for (const { endpoint } of [member, proxy]) {
+      await root.auth.grantPermission('r', 'read', 'other')
+      const client = new Etcd3({ hosts: endpoint, auth: { username: annLogin.user, password: annLogin.password } })
+      t.after(() => client.close())
+      const transcript = new Transcript()
+      const [lost, kept] = [await client.watch().key('other').create(), await client.watch().key(key).create()]
+      lost.on('error', ({ message }) => (transcript.text += message))
+      kept.on('put', ({ value }) => (transcript.text += value))
+      await root.auth.revokePermission('r', 'other')
+      const during = await put()
+      await transcript.until('one watch fails', () => transcript.has(denied))
+      const after = await put()
+      await transcript.until('the other resumes', () => transcript.has(during) && transcript.has(after))
+      await kept.cancel()
+    }
   })
 
   await t.test('a streamed range outlives the loss of another range, but not of its own', async () => {

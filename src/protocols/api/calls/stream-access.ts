@@ -19,21 +19,23 @@
 import { RequestError } from '../../../base/errors.ts'
 import type { AccessChange } from '../../../resources/access-changes.ts'
 import { readToken } from '../../../resources/clients.ts'
-import type { KeyRange } from '../../../state/mvcc/watch/watch-stream.ts'
-import type { AuthPort, Identity, MemberPort, RequiredPermission } from './member-port.ts'
+import type { KeyRange, WatchedRange } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { AuthPort, Call, Identity, MemberPort, RequiredPermission } from './member-port.ts'
+import { retries } from './outage.ts'
 import type { ResponseStream } from './service.ts'
 
 type Backend = Pick<MemberPort, 'auth' | 'installing' | 'resources' | 'revision'>
 
 /** The part of a service that sends keys on a stream. */
 export interface StreamReader {
-  ranges(): Iterable<KeyRange>
-  /** Called right before the stream is ended with a retryable status. */
-  prepareResume?(): void
+  ranges(): Iterable<WatchedRange>
+  /** Called right before the stream is ended with a retryable status, with the ranges whose permission is lost. */
+  prepareResume?(lost: readonly WatchedRange[]): void
 }
 
 interface Loss {
   readonly reason: 'PermissionDenied' | 'AccessChanged'
+  readonly ranges?: readonly WatchedRange[]
   /** The store's revision, while a grant can still undo the loss. */
   undoableAt?: number | undefined
 }
@@ -93,10 +95,9 @@ export class StreamAccess {
 
   #judge(auth: AuthPort, identity: Identity): Loss | undefined {
     if (auth.findIdentity(identity.username) === undefined) return { reason: 'PermissionDenied' }
-    const denial = auth.recheck(identity, Array.from(this.#reader.ranges(), toPermission))
-    if (denial === undefined) return undefined
-    const lacksPermission = denial.reason === 'PermissionDenied'
-    return { reason: 'AccessChanged', undoableAt: lacksPermission ? this.#backend.revision : undefined }
+    if (auth.recheck(identity, []) !== undefined) return { reason: 'AccessChanged' }
+    const ranges = [...this.#reader.ranges()].filter((range) => auth.recheck(identity, [toPermission(range)]))
+    return ranges.length === 0 ? undefined : { reason: 'AccessChanged', ranges, undoableAt: this.#backend.revision }
   }
 
   /** A token from before authentication was enabled proves nothing, but a certificate does. */
@@ -113,10 +114,18 @@ export class StreamAccess {
     // The member is in the middle of a batch.
     queueMicrotask(() => {
       if (this.#loss !== loss || this.#stream.ended) return
-      if (loss.reason === 'AccessChanged') this.#reader.prepareResume?.()
+      if (loss.reason === 'AccessChanged') this.#reader.prepareResume?.(loss.ranges ?? [])
       this.#stream.end(new RequestError(loss.reason))
     })
   }
+}
+
+/**
+ * True for the Node.js library etcd3. After it has reconnected, it stops resuming its watches at the first one that is
+ * rejected, so it must be told beforehand which ones to give up.
+ */
+export function stallsAtRejectedWatch(call: Call): boolean {
+  return !retries(call) && call.metadata('user-agent')?.includes('grpc-node-js/') === true
 }
 
 export function toPermission({ key, rangeEnd }: KeyRange): RequiredPermission {

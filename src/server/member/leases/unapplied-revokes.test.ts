@@ -11,6 +11,24 @@ function encode(request: CommandInit['request'], epoch: number): Buffer {
 
 const revoke = (id: bigint, epoch = 0): Buffer => encode({ case: 'leaseRevoke', value: { id } }, epoch)
 
+test('a change of users is found until it is applied, and a login is none', () => {
+  const log = [
+    encode({ case: 'authenticate', value: { name: 'ann' } }, 0),
+    encode({ case: 'authUserDelete', value: { name: 'ann' } }, 5),
+  ]
+  const position = { applied: 0, visible: 0 }
+  const revokes = new UnappliedRevokes({
+    appliedIndex: () => position.applied,
+    visibleIndex: () => position.visible,
+    entry: (index) => ({ type: 'normal', term: 1, index, data: log[index - 1] ?? assert.fail('beyond the log') }),
+  })
+  const isFoundAt = (applied: number, visible: number): boolean => {
+    Object.assign(position, { applied, visible })
+    return revokes.hasUserChange(1)
+  }
+  assert.deepEqual([isFoundAt(0, 1), isFoundAt(1, 2), isFoundAt(2, 2)], [false, true, false])
+})
+
 test('a revoke is found from when another member may have applied it until this member has', () => {
   const log = [Buffer.alloc(0), revoke(7n), encode({ case: 'put', value: { key: 'k' } }, 0), revoke(8n, 5), revoke(7n)]
   const position = { applied: 0, visible: 1 }

@@ -13,7 +13,13 @@ import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts
 import { onlyCompares } from '../../../protocols/api/calls/txn-route.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
-import type { KeyRange, WatchMessage, WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
+import type {
+  KeyRange,
+  WatchedRange,
+  WatchMessage,
+  WatchSink,
+  WatchStream,
+} from '../../../state/mvcc/watch/watch-stream.ts'
 import type { WatchRequest } from '../../../state/mvcc/watch/watcher.ts'
 import { eventKeyValue } from '../../../state/mvcc/write/copy-events.ts'
 import type { LocalCluster } from '../local-cluster.ts'
@@ -100,7 +106,7 @@ class ProxiedWatch implements WatchStream {
   readonly #unsent: WatchRequestInit[] = []
   /** The ranges whose creation the source has yet to confirm, in order. */
   readonly #requested: KeyRange[] = []
-  readonly #rangesById = new Map<number, KeyRange>()
+  readonly #rangesById = new Map<number, WatchedRange>()
   #onDrained: (() => void) | undefined
   #closed = false
 
@@ -121,7 +127,7 @@ class ProxiedWatch implements WatchStream {
     this.#write({ requestUnion: { case: 'cancelRequest', value: { watchId } } })
   }
 
-  ranges(): Iterable<KeyRange> {
+  ranges(): Iterable<WatchedRange> {
     return [...this.#requested, ...this.#rangesById.values()]
   }
 
@@ -155,7 +161,7 @@ class ProxiedWatch implements WatchStream {
       const message = toWatchMessage(await source.read())
       const range = message.created ? this.#requested.shift() : undefined
       if (message.canceled) this.#rangesById.delete(message.watchId)
-      else if (range !== undefined) this.#rangesById.set(message.watchId, range)
+      else if (range !== undefined) this.#rangesById.set(message.watchId, { ...range, id: message.watchId })
       if (this.#sink.send(message) || this.#closed) continue
       await new Promise<void>((resolve) => {
         this.#onDrained = resolve
