@@ -31,17 +31,14 @@ export class FullTenant {
     return tenant
   }
 
-  /**
-   * Each member must reject a new key. The outcome of a small update depends on the protocol level, but if the members
-   * disagreed on it, so would their revisions and hashes.
-   */
+  /** Each member must reject a new key. If the members disagreed on a small update, so would their revisions and hashes. */
   async check(): Promise<void> {
     for (const client of this.#clients)
       assert.ok(!(await this.#put(`${prefix}extra`, 0, client)), 'a tenant has exceeded its limit of keys')
     await this.#put(growingKey, ++this.#growingBytes)
   }
 
-  /** Sets a byte limit far below the usage. If all members support the allowance, this raises the protocol level. */
+  /** Sets a byte limit far below the usage. */
   limitBytes(): Promise<void> {
     return this.#setLimits({ bytes: valueBytes })
   }

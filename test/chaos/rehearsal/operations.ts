@@ -261,7 +261,7 @@ export const operations = {
 
 export type OperationName = keyof typeof operations
 export const operationNames = Object.keys(operations) as readonly OperationName[]
-/** These raise the protocol level, after which `upgrade` could not return to the previous release. */
+/** These change the full tenant for good, so they cannot be repeated. */
 export const finalOperations: readonly OperationName[] = ['quota']
 
 /** Returns the leader two times out of three, because its faults affect every client. */

@@ -1,4 +1,4 @@
-/** Data moves between the image's RocksDB, the npm package's, and that of the last release without the image's engine. */
+/** Data moves between the image's RocksDB, the npm package's, and that of the previous release. */
 import assert from 'node:assert/strict'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,24 +9,35 @@ import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { copyBuild, imageEngineVersion, missingImageEngine } from '../../support/image-engine.ts'
 import { damageTables, fillStore } from '../../support/large-store.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-const release = builtRelease('0.7.0')
-const skip = missingImageEngine || (release === undefined && missingRelease('0.7.0'))
+const release = previousProgram()
+const skip = missingImageEngine || (release === undefined && missingRelease(previousRelease.version))
 const directory = testDirectory({ after })
 const programs = {
   image: skip ? '' : copyBuild(join(directory, 'image'), 'image'),
   package: skip ? '' : copyBuild(join(directory, 'package'), 'package'),
-  '0.7': release,
+  previous: release,
 }
-const versions = { image: imageEngineVersion, package: '6.17.3', '0.7': undefined }
+const versions = { image: imageEngineVersion, package: '6.17.3', previous: '6.17.3' }
 
 const readHash = async ({ client }: ClusterMember) => (await client.call(methods.hashKv, {})).hash
 const stateOf = ({ dataDir }: ClusterMember): string => join(dataDir, 'member/state')
 
 /** Each program follows each other one. */
-const order = ['image', '0.7', 'image', 'package', 'image', 'image', '0.7', 'package', '0.7', 'image'] as const
+const order = [
+  'image',
+  'previous',
+  'image',
+  'package',
+  'image',
+  'image',
+  'previous',
+  'package',
+  'previous',
+  'image',
+] as const
 
 for (const stop of ['kill', 'stop'] as const) {
   test(`a directory moves between the engines in any order, after a ${stop}`, { skip }, async () => {
@@ -64,8 +75,8 @@ for (const stop of ['kill', 'stop'] as const) {
 }
 
 for (const [leaderName, followerName, isVariant] of [
-  ['image', '0.7', false],
-  ['0.7', 'image', false],
+  ['image', 'previous', false],
+  ['previous', 'image', false],
   ['image', 'package', true],
   ['package', 'image', true],
 ] as const) {

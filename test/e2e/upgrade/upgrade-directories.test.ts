@@ -1,4 +1,4 @@
-/** Directory IDs next to release 0.6, which ignores them. */
+/** Directories of release 0.6, which have no IDs, and adopt them on the previous release or on this build. */
 import assert from 'node:assert/strict'
 import { cp, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -6,19 +6,21 @@ import { test } from 'node:test'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually, pollUntil } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { builtRelease, missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { commandOutput } from '../../support/run-command.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const old = builtRelease('0.6.0')
-const skip = old === undefined && missingRelease('0.6.0')
+const previous = previousProgram()
+const skip =
+  (old === undefined && missingRelease('0.6.0')) || (previous === undefined && missingRelease(previousRelease.version))
 
 const oldCtl = (...args: string[]) =>
   commandOutput(process.execPath, [join(dirname(old ?? ''), 'keelsonctl.js'), ...args])
 const readId = async ({ dataDir }: ClusterMember) =>
   (await readFile(join(dataDir, 'member/wal/directory.id'), 'utf8')).split(',')[0]
 
-test('directories stay bound through an upgrade, a return to 0.6, a restore there, and a second upgrade', {
+test('directories stay bound through an upgrade of all members at once, a restore by 0.6, and a second upgrade', {
   skip,
 }, async () => {
   await using cluster = await startCluster({ program: old })
@@ -29,16 +31,13 @@ test('directories stay bound through an upgrade, a return to 0.6, a restore ther
     await eventually('a write succeeds', () => member.client.put(`k${writes}`, 'v'))
     writes++
   }
-  const roll = async (program: string | undefined): Promise<void> => {
-    for (const member of members) {
-      await member.stop()
-      member.program = program
-      await member.start()
-      await write(member)
-    }
-  }
   const stopAll = () => Promise.all(members.map((member) => member.stop()))
-  /** Member c is upgraded last, so it knows the others' directories only from their replies. */
+  const upgradeAll = async (): Promise<void> => {
+    await stopAll()
+    for (const member of members) member.program = undefined
+    await cluster.startAll()
+    for (const member of members) await write(member)
+  }
   const assertBound = async (): Promise<void> => {
     const id = await readId(a)
     await stopAll()
@@ -55,12 +54,11 @@ test('directories stay bound through an upgrade, a return to 0.6, a restore ther
     await write(c)
   }
 
-  await roll(undefined)
+  await upgradeAll()
   await assertBound()
   const [snapshot, firstId] = [`${a.dataDir}.db`, await readId(a)]
   await oldCtl(`--endpoints=${a.endpoint}`, 'snapshot', 'save', snapshot)
   const saved = writes
-  await roll(old)
   await cluster.assertConsistent()
 
   await stopAll()
@@ -70,8 +68,9 @@ test('directories stay bound through an upgrade, a return to 0.6, a restore ther
     await oldCtl('snapshot', 'restore', snapshot, `--data-dir=${dataDir}`, ...identity)
   }
   writes = saved
+  for (const member of members) member.program = old
   await Promise.all(members.map((member) => member.start()))
-  await roll(undefined)
+  await upgradeAll()
   assert.notEqual(await readId(a), firstId)
   await assertBound()
   await cluster.assertConsistent()
@@ -86,11 +85,12 @@ test('a cluster keeps its quorum on disk copies that were each made just before 
     await eventually('a write succeeds', () => member.client.put(member.name, 'v'))
     await member.stop()
     await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
-    member.program = undefined
+    member.program = previous
     await member.start()
   }
   for (const member of cluster.members) {
     await member.stop()
+    member.program = undefined
     await rm(member.dataDir, { recursive: true })
     await rename(`${member.dataDir}-copy`, member.dataDir)
   }
@@ -109,9 +109,12 @@ test('copies from before the upgrade catch up from the one member that has every
   for (const member of cluster.members) {
     await member.stop()
     await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
-    member.program = undefined
+    member.program = previous
     await member.start()
   }
+  for (const member of cluster.members) member.program = undefined
+  await survivor.stop()
+  await survivor.start()
   await eventually('a write succeeds', () => survivor.client.put('state', 'newest'))
   await Promise.all([a.stop(), b.stop()])
   await pollUntil('the survivor has no leader', async () => (await survivor.status()).leader === 0n, {

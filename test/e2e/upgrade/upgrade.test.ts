@@ -1,9 +1,10 @@
-/** Mixed clusters of this build and earlier releases. A member whose `program` is undefined runs this build. */
+/** Mixed clusters of this build and the previous release. A member whose `program` is undefined runs this build. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { DowngradeAction } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { methods, TestClient } from '../../support/client.ts'
-import { type ClusterMember, startCluster } from '../../support/cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
+import { eventually, pollUntil } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram } from '../../support/keelson-process.ts'
 import {
@@ -14,18 +15,11 @@ import {
   shortLogArgs,
   truncateLog,
 } from '../../support/large-store.ts'
-import { builtRelease, missingRelease, previousProgram, previousRelease, readVersion } from '../../support/releases.ts'
+import { missingRelease, previousProgram, previousRelease, readVersion } from '../../support/releases.ts'
+import { waitForDefaultLevel } from './stored-level.ts'
 
 const previous = previousProgram()
 const skip = previous === undefined && missingRelease(previousRelease.version)
-const lastWithRows = builtRelease('0.2.0')
-
-/** The snapshot format that the receiver logs. Releases before 0.3 know only rows, and log no format. */
-function expectedFormat(sender: ClusterMember, receiver: ClusterMember): string | undefined {
-  const knowsOnlyRows = (member: ClusterMember) => /^0\.[12]\./.test(versionOf(member))
-  if (knowsOnlyRows(receiver)) return undefined
-  return knowsOnlyRows(sender) ? 'rows' : 'files'
-}
 
 function versionOf({ program = builtProgram }: ClusterMember): string {
   return readVersion(program) ?? assert.fail(`${program} is not a Keelson server`)
@@ -50,7 +44,7 @@ async function exchangeSnapshots(earlier: string | undefined): Promise<void> {
     await sender.start()
     await truncateLog(sender)
     await receiver.start()
-    assert.equal(await installedFormat(receiver), expectedFormat(sender, receiver))
+    assert.equal(await installedFormat(receiver), 'files')
     await receiver.stop()
     receiver.program = to === undefined ? earlier : undefined
     await sender.client.call(methods.put, { key: 'after', value: Buffer.from(`${round}`) })
@@ -63,12 +57,6 @@ test(
   'this build and the previous release exchange snapshots, and read the files that the other wrote',
   { skip: fullFormOnly || skip },
   () => exchangeSnapshots(previous),
-)
-
-test(
-  'this build and 0.2 exchange snapshots of rows, and read the files that the other wrote',
-  { skip: fullFormOnly || (lastWithRows === undefined && missingRelease('0.2.0')) },
-  () => exchangeSnapshots(lastWithRows),
 )
 
 /** Writes new keys through each member. The returned function stops, and returns the acknowledged keys. */
@@ -93,7 +81,25 @@ function keepWriting(endpoints: readonly string[]): () => Promise<string[]> {
   }
 }
 
-test('a cluster is rolled forward and back under writes, and each member needs a snapshot', { skip }, async (t) => {
+/** Enables and cancels one of etcd's downgrades while `leader` leads. */
+async function downgradeAndCancel(cluster: TestCluster, leader: ClusterMember): Promise<void> {
+  await (await cluster.leader()).client.call(methods.moveLeader, { targetId: leader.id })
+  for (const [action, expected] of [
+    [DowngradeAction.ENABLE, '3.6.0'],
+    [DowngradeAction.CANCEL, '3.7.0'],
+  ] as const) {
+    await leader.client.call(methods.downgrade, { action, version: '3.6' })
+    for (const { peerUrl } of cluster.members) {
+      const hasVersion = async () =>
+        (await (await fetch(`${peerUrl}/version`)).text()).includes(`"etcdcluster":"${expected}"`)
+      await pollUntil(`the cluster version is ${expected}`, hasVersion, { intervalMs: 50 })
+    }
+  }
+}
+
+test('a cluster is rolled forward, and back after kills, under writes, and each member needs a snapshot', {
+  skip,
+}, async (t) => {
   await using cluster = await startCluster({
     args: [...shortLogArgs, '--election-timeout=5000'],
     prepare: ({ members }) => {
@@ -107,14 +113,18 @@ test('a cluster is rolled forward and back under writes, and each member needs a
     for (const [i, member] of cluster.members.entries()) {
       const sender = cluster.member((i + 2) % 3)
       await (await cluster.leader()).client.call(methods.moveLeader, { targetId: sender.id })
-      await member.stop()
+      await (program === undefined ? member.stop() : member.kill())
       await truncateLog(sender)
       member.program = program
       await member.start()
-      assert.equal(await installedFormat(member), expectedFormat(sender, member))
+      assert.equal(await installedFormat(member), 'files')
       const started = await member.running.waitForLine((line) => 'keelson-version' in line)
       assert.equal(started['keelson-version'], versionOf(member))
+      // A leader of each release meets followers of the other. The previous one lowers the protocol level.
+      if (program === undefined && i === 0)
+        for (const leader of [member, sender, member]) await downgradeAndCancel(cluster, leader)
     }
+    await waitForDefaultLevel((await cluster.followers())[0] ?? assert.fail())
   }
   const acknowledged = await stopWriting()
   await cluster.assertConsistent()
