@@ -242,9 +242,6 @@ export class Consensus {
    * @throws RequestError
    */
   confirmLeader(options?: Pick<ReadOptions, 'quorumOnly'>): Promise<void> {
-    // Fail immediately before `start`, because no timer runs yet to time the read out. Waiting peer calls would reach
-    // the concurrency limit, and the initial members could no longer query each other.
-    if (this.#early !== undefined) return Promise.reject(new RequestError('NoLeader'))
     return toPromise((finish) => this.linearize(finish, options))
   }
 
@@ -491,6 +488,9 @@ export class Consensus {
 
   #checkReadable(): Reason | undefined {
     if (this.#stopped) return 'Stopped'
+    // Before `start`, no timer runs to time a read out. Probes would hang, and waiting peer calls would reach the
+    // concurrency limit, so that the initial members could no longer query each other.
+    if (this.#early !== undefined) return 'NoLeader'
     return this.#options.condition.check('applies')?.reason
   }
 
