@@ -45,6 +45,8 @@ export interface PeerHandlers<M> {
   isEmpty?(): boolean
   /** `from` has opened a stream, whose messages follow. */
   onStream?(from: bigint, sender: Pick<Handshake, 'isEmpty' | 'directory'>): void
+  /** Called when a peer has accepted an outgoing stream, before any message is sent on it. */
+  onReached?(id: bigint): void
   /** A peer reported that this member has been removed from the cluster. */
   onRemoved(): void
   /**

@@ -112,7 +112,7 @@ test('a pod that waits tells the controller why, as a running member', { skip },
   await pod.stop()
   pod.program = undefined
   pod.args = []
-  pod.spawn(['--membership=managed'])
+  pod.spawn(['--membership=managed', '--name=k-0'])
   await waitUntilNamed(pod, voter)
   const client = new PeerClient({ clock: realClock })
   t.after(() => client.close())
@@ -129,7 +129,7 @@ test('a pod of the previous release that has no member causes no wait, although 
   const [upgraded = assert.fail(), , emptied = assert.fail()] = cluster.members
   await emptied.stop()
   emptied.args = []
-  const pod = emptied.spawn(['--membership=managed', `--data-dir=${emptied.dataDir}-empty`])
+  const pod = emptied.spawn(['--membership=managed', '--name=k-2', `--data-dir=${emptied.dataDir}-empty`])
   await eventually('the pod responds', () => fetch(`${emptied.peerUrl}/version`))
   assert.ok(pod.lines.some(({ msg }) => msg === 'outside the cluster'))
   await upgraded.stop()

@@ -51,7 +51,10 @@ function start(state: State, { protocolLevel = 2, isLearner = false } = {}) {
     await settle()
     return hasProceeded && voters.admits(2n)
   }
-  return { voters, facts, after }
+  const setState = (next: State): void => {
+    state = next
+  }
+  return { voters, facts, after, setState }
 }
 
 for (const state of ['supported', 'foreign', 'proxy', 'down', 'slow'] as const)
@@ -80,6 +83,13 @@ for (const hasServed of [false, true]) {
     assert.deepEqual([voters.admits(3n), await after('old')], [hasServed, hasServed])
   })
 }
+
+test('a voter that starts to listen during a call that fails is asked again', async () => {
+  const { voters, after, setState } = start('down')
+  setState('old')
+  voters.onStream(3n)
+  assert.equal(await after('old'), false)
+})
 
 test('a stop ends the wait', async () => {
   const { voters, after } = start('old')

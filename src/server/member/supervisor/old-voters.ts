@@ -2,8 +2,8 @@
  * Keeps a starting member out of Raft while a voter of release 0.7 or older responds, so that an upgrade that skips a release
  * stops at its first member, and that member can return to the old release.
  *
- * The voters are asked before Raft starts. One that is unreachable then is asked when it connects, and its messages are dropped
- * until it has responded. Dropping a message is always safe in Raft.
+ * The voters are asked before Raft starts. One that is unreachable then is asked whenever a stream opens in either
+ * direction, because a member dials before it listens. Its messages are dropped meanwhile, which is always safe in Raft.
  *
  * Two kinds of member never wait, because a stray old voter would otherwise take the quorum from an upgraded cluster: one that
  * has served since its start, and one whose cluster has reached `defaultLevel`.
@@ -37,6 +37,8 @@ export class OldVoters {
   readonly #options: OldVotersOptions
   /** The voters that are being asked. An old one stays here for as long as it responds. */
   readonly #asking = new Map<bigint, Promise<void>>()
+  /** The voters with a stream that is newer than the call in flight. */
+  readonly #reconnected = new Set<bigint>()
   readonly #old = new Map<bigint, Voter>()
   readonly #supported = new Set<bigint>()
   readonly #closed = new AbortController()
@@ -57,8 +59,8 @@ export class OldVoters {
     while (this.#asking.size > 0) await Promise.all(this.#asking.values())
   }
 
-  onStream(from: bigint): void {
-    const voter = this.#listVotersToAsk().find(({ id }) => id === from)
+  onStream(peer: bigint): void {
+    const voter = this.#listVotersToAsk().find(({ id }) => id === peer)
     if (voter !== undefined) this.#ask(voter)
   }
 
@@ -86,6 +88,7 @@ export class OldVoters {
   }
 
   #ask(voter: Voter): void {
+    this.#reconnected.add(voter.id)
     if (this.#asking.has(voter.id)) return
     const asking = this.#askWhileOld(voter).catch(this.#options.onFatal)
     this.#asking.set(
@@ -98,8 +101,10 @@ export class OldVoters {
     const { peers, identity, clock, logger } = this.#options
     const { id } = voter
     while (this.#mayWait) {
+      this.#reconnected.delete(id)
       const release = await judgeRelease(peers.call(id, 'fitSettings', undefined, queryTimeoutMs), identity.clusterId)
       if (release === 'supported') this.#supported.add(id)
+      if (release === 'unknown' && this.#reconnected.has(id)) continue
       // One slow response does not end the wait, because a voter that stays connected would not be asked again.
       const isStillOld = release === 'unknown' && this.#old.has(id) && peers.connectedSinceMs(id) !== undefined
       if (release !== 'old' && !isStillOld) break

@@ -141,6 +141,7 @@ export class Peers implements PeerLink {
           this.#emptyPeers.onStream(from, { mayLackData: isEmpty && !isConfirmed })
           this.oldVoters.onStream(from)
         },
+        onReached: (id) => this.oldVoters.onStream(id),
         onUnreachable: (id) => options.member()?.consensus.reportUnreachable(id),
         onGone: (id) => {
           options.member()?.availability.onPeerExited(id)
