@@ -82,7 +82,7 @@ const access = {
   AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Retry. With a password, log in again first'],
   UserEmpty: ['No', 'Authentication is enabled, and the request has no token or client certificate. Or a new user has no name', 'Log in, or give a name'],
   PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](../guides/security.md#access-by-endpoint)'],
-  AccessChanged: ['No', 'The user of a stream has lost a permission', 'Open the stream again'],
+  AccessChanged: ['No', 'Authentication was enabled, or the user of a stream has a new password or has lost a permission', 'Log in, and open the stream again'],
   AuthNotEnabled: ['No', 'A client logs in although authentication is disabled', 'Continue without a login'],
   VerifyOnly: ['No', 'This member has only the public key for JWTs', 'Log in at a member that has the private key'],
   RootUserNotExist: ['No', '`auth enable` needs the user `root`', 'Add that user'],

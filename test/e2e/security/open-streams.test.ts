@@ -134,7 +134,8 @@ test('streams on every interface end with their access, and clients that still h
     for (const { batches, etcdctl } of resumers) {
       const found: string[] = []
       while (found.length < expected.length)
-        for (const { kv } of (await withDeadline('the client resumes', batches.next())).value.events) found.push(String(kv.value))
+        for (const { kv } of (await withDeadline('the client resumes', batches.next())).value.events)
+          found.push(String(kv.value))
       assert.deepEqual(found, expected)
       const lines = expected.flatMap((value) => ['PUT', key, value])
       if (etcdctl !== undefined) assert.deepEqual(await etcdctl.take(lines.length), lines)
