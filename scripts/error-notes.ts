@@ -13,7 +13,7 @@ const atSource = 'Make the change at the source'
 const replicaStatus = 'Run `keelsonctl replica status`'
 const raiseRequestLimit =
   'Split the value. Or raise `--max-request-bytes` on all members, and the limit of the client: etcdctl and keelsonctl have the same flag'
-const downgrade = 'See [Downgrades](../guides/upgrade.md#downgrades)'
+const downgrade = 'A [rollback](../guides/upgrade.md#going-back) needs no downgrade'
 
 // biome-ignore format: one row for each error
 const availability = {

@@ -9,7 +9,6 @@ import { errorsPage } from '../scripts/errors-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
 import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
-import { ProtocolLevel } from '../src/state/cluster/protocol-level.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
 import { releases } from './support/releases.ts'
 
@@ -91,7 +90,7 @@ test('every page that the sources, the chart and the deployment files mention ex
   )
 })
 
-test('every link that a release has published still works', () => {
+test('every link that this or the previous release emits works', () => {
   const links = [...read('test/published-links.txt').matchAll(/^([^#\s]+)(?:#(\S+))?$/gm)]
   assert.ok(links.length > 30)
   assert.deepEqual(
@@ -113,7 +112,7 @@ function listEmittedLinks(): string[] {
   return [...new Set(links)].sort()
 }
 
-test('published-links.txt lists exactly the links that this version emits, above those that only earlier ones did', () => {
+test('published-links.txt lists exactly the links that this version emits, above those that only the previous one did', () => {
   const [current = ''] = read('test/published-links.txt').split(/^# No longer emitted/m)
   assert.deepEqual(current.match(/^docs\S+/gm), listEmittedLinks())
 })
@@ -158,11 +157,9 @@ test('the nightly test of the Kubernetes guides covers every section with comman
 
 test('the index links to every page of the manual', () => {
   const linked = new Set(listLinks('docs/README.md', read('docs/README.md')).map(({ path }) => path))
-  // These pages only keep published links working.
-  const pointers = ['guides/disaster-recovery', 'guides/kubernetes-gitops', 'reference/image', 'reference/member']
   assert.deepEqual(
     listFiles('docs', /\.md$/).filter((path) => !linked.has(path)),
-    ['README', ...pointers].map((name) => `docs/${name}.md`),
+    ['docs/README.md'],
   )
 })
 
@@ -222,10 +219,11 @@ test('the systemd unit does not restart a member after a permanent failure', () 
   for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
 })
 
-test('the upgrade guide lists every protocol level', () => {
-  const [, section = ''] = /^## Protocol levels$(.*?)^#/ms.exec(read('docs/guides/upgrade.md')) ?? []
-  const listed = [...section.matchAll(/^\| (\d+) \|/gm)].map(([, level]) => Number(level))
-  assert.deepEqual(listed, [...new Set(Object.values(ProtocolLevel))])
+test('no page for operators mentions protocol levels', () => {
+  assert.deepEqual(
+    manual.filter(({ text }) => /protocol level/i.test(text)).map(({ name }) => name),
+    [],
+  )
 })
 
 test('docs/reference/programs.md is up to date (npm run generate -- docs)', async () => {

@@ -1,4 +1,4 @@
-/** The `downgrade` commands, which allow members of the previous minor version to join. */
+/** The `downgrade` commands, which set the etcd API version that the cluster reports. */
 import { DowngradeAction, MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { command, type Group } from './shared/command.ts'
@@ -8,14 +8,14 @@ import type { Session } from './shared/session.ts'
 const validate = command({
   name: 'validate',
   usage: 'downgrade validate <TARGET_VERSION>',
-  summary: 'Checks whether the cluster can return to an older version',
+  summary: 'Checks whether the cluster can report an older etcd API version',
   run: ({ session, args }) => sendDowngrade(session, 'validate', DowngradeAction.VALIDATE, readVersion(args)),
 })
 
 const enable = command({
   name: 'enable',
   usage: 'downgrade enable <TARGET_VERSION>',
-  summary: 'Prepares the cluster for members of an older version',
+  summary: 'Lowers the etcd API version that the cluster reports. A rollback of Keelson does not need it',
   run: ({ session, args }) => sendDowngrade(session, 'enable', DowngradeAction.ENABLE, readVersion(args)),
 })
 

@@ -38,8 +38,7 @@ const set = command({
   summary: 'Sets the quota of a key prefix',
   examples: ['quota set --bytes=1GiB --keys=100000 /shop/'],
   description: `Creates the quota of a prefix, or replaces all its limits: a limit that you omit no longer applies. Sizes take the units kB, MB,
-GB and TB, or KiB, MiB, GiB and TiB. The first quota raises the cluster's protocol level, and needs all members to be up.
-The first --bytes limit raises the level to 5 if all members support it. The upgrade guide explains downgrades.`,
+GB and TB, or KiB, MiB, GiB and TiB.`,
   flags: {
     bytes: limitFlag('total size of the current keys and values, such as 2GiB', parseByteLimit, 'string'),
     keys: limitFlag('number of current keys', parseCountLimit, 'int'),

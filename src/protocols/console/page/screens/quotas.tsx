@@ -90,7 +90,7 @@ function SetQuota({ quota }: { quota?: Quota }) {
         placeholder="no limit"
       />
       <p class="muted">
-        Sizes take a unit, such as 2 GiB or 500 MB. The first quota raises the cluster's protocol level.
+        Sizes take a unit, such as 2 GiB or 500 MB.
       </p>
     </FormDialog>
   )
