@@ -1,5 +1,5 @@
 {{- /*
-The controller creates the lifecycle Secret, so a render contains nothing random. A release in which an earlier chart generated the
+The controller creates the lifecycle Secret, so a render contains nothing random. For stored objects: a release in which an earlier chart generated the
 Secret keeps it in its manifest: Helm deletes an object that leaves the manifest, and a new value would lock out restarted pods.
 */}}
 {{- with include "keelson.releasedLifecycleSecret" . | fromJson }}

@@ -35,7 +35,7 @@ export class Completeness {
       const earliestMs = (outage?.fromMs ?? timeMs) - delayMsMax[classifyChange(record)]
       this.#omittedFromMs = Math.min(this.#omittedFromMs, Math.max(this.#confirmedMs, earliestMs))
     }
-    // Release 0.2 did not record its polls.
+    // The stored segments of release 0.2 do not record its polls.
     this.#confirmedMs = header.confirmed?.timeMs ?? header.timeMs - delayMsMax.other
   }
 }

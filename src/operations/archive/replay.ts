@@ -189,7 +189,7 @@ export class Replay implements AsyncDisposable {
 }
 
 /**
- * Release 0.2 recorded only the start of an outage, and the revision that ends it. Such an outage stays open in
+ * Stored segments of release 0.2 have only the start of an outage, and the revision that ends it. Such an outage stays open in
  * `outages` until that revision arrives.
  */
 function deriveOutages({ header, records }: ChainLink, outages: Outage[]): void {

@@ -43,7 +43,7 @@ function listRecipients(text: string): string[] {
   return keys.map((key) => key.trim()).filter((key) => key !== '')
 }
 
-/** age rejects such a mix. Release 0.5 accepted it, and an upgrade must not stop the backups. */
+/** age rejects such a mix. The manual of 0.8 accepts it, and an upgrade must not stop the backups. */
 export function findMixWarning(recipients: readonly string[]): string | undefined {
   const classic = recipients.filter((recipient) => !/^age1(tag)?pq1/.test(recipient))
   if (classic.length === 0 || classic.length === recipients.length) return undefined

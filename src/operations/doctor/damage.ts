@@ -17,7 +17,7 @@ const effectByCondition: Readonly<Record<string, string>> = {
   stateless: ' that does not open: it neither votes nor serves',
 }
 
-/** Reports nothing for etcd and for releases before 0.4. */
+/** Reports nothing for etcd. */
 export function damage({ view, scrubs, nowMs }: Evidence): readonly Finding[] {
   const members = view.members.filter(({ metrics }) => metrics?.sum(checkedMetrics.scrubCompleted) !== undefined)
   const findings = view.members.flatMap((member) => assessMember(member, nowMs) ?? [])

@@ -42,7 +42,7 @@ export function hoursUp({ metrics, http }: MemberView): number | undefined {
   return ((http.memberMs ?? http.localMs) / 1000 - start) / 3600
 }
 
-/** Returns undefined for etcd and for releases before 0.3. */
+/** Returns undefined for etcd. */
 export function readRecentLoad(metrics: MetricsText | undefined): RecentLoad | undefined {
   const diskSyncs = metrics?.sum('keelson_recent_wal_fsyncs_count')
   if (diskSyncs === undefined) return undefined

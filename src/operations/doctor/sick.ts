@@ -35,7 +35,7 @@ function reportsStalledDisk({ status }: MemberView): boolean {
   return status?.errors.includes(errorTable.DiskStalled.text) === true
 }
 
-/** Reports nothing for etcd and for releases before 0.6. */
+/** Reports nothing for etcd. */
 export function sick({ view: cluster }: Evidence): readonly Finding[] {
   const { members } = cluster
   if (members.every(({ metrics }) => metrics?.sum(checkedMetrics.sick) === undefined)) return []

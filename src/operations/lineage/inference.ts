@@ -1,5 +1,5 @@
 /**
- * Infers what etcd and releases before 0.6 did not record: which backups belong to one cluster, and whether that cluster was
+ * For stored backups: infers what etcd and releases before 0.6 did not record: which backups belong to one cluster, and whether that cluster was
  * restored.
  */
 import { hexId } from '../../base/bytes.ts'

@@ -2,7 +2,7 @@
  * The route on the client port at which a member without peer links asks another member whether it serves.
  *
  * A client URL may lead to a load balancer, or back to the caller. The request therefore names the member that it is meant
- * for, and any other member responds as release 0.6 does, with 404.
+ * for, and any other member responds with 404.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hexId } from '../../base/bytes.ts'

@@ -23,7 +23,7 @@ export function buildAuditConfig(values: Values, warn: Warn): AuditConfig | unde
   const output = values['audit-log']
   const onFailure = values['audit-log-on-failure']
   if (onFailure === 'drop' && (output === '' || offPattern.test(output))) return undefined
-  // Release 0.3 starts with these values, so an error would stop a member at its upgrade.
+  // Release 0.8 starts with these values, so an error would stop a member at its upgrade.
   if (onPattern.test(output) || offPattern.test(output))
     warn(`--audit-log=${output} is taken as a file name: use stdout or a path, such as ./audit.log`)
   if (output === '') {
@@ -49,7 +49,7 @@ function destinationOf(output: string): string {
   return output === 'stdout' || output === 'stderr' ? `/dev/${output}` : resolve(output)
 }
 
-/** etcd exits on invalid settings. Release 0.3 starts with them, so they cause only a warning. */
+/** etcd exits on invalid settings. The manual of 0.8 accepts them, so they cause only a warning. */
 export function buildLogRotation(values: Values, warn: Warn): LogRotation | undefined {
   if (!values['enable-log-rotation']) return undefined
   const text = values['log-rotation-config-json']

@@ -80,7 +80,7 @@ function chooseRootPassword(settings: Settings, bitnami: BitnamiVariables, log: 
   return ''
 }
 
-/** Release 0.5 ignored Bitnami's variables, so its store may be open, and protected only by listening on localhost. */
+/** For stored data: release 0.5 ignored Bitnami's variables, so its store may be open, and protected only by listening on localhost. */
 function applyBitnamiUrls(settings: Settings, wasLocal: boolean, log: DeferredLogLine[]): void {
   const url = 'http://0.0.0.0:2379'
   if (wasLocal && settings.sourceName('listen-client-urls') === undefined) {
@@ -127,7 +127,7 @@ function chooseDataDir(settings: Settings, container: Container, log: DeferredLo
   return path
 }
 
-/** Release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point. */
+/** For stored data: release 0.5 ignored Bitnami's config file and variables, so its data is where the flags and etcd's variables point. */
 function findEarlierDataDir(
   givenFlags: ReadonlyMap<string, string>,
   env: Environment,

@@ -31,7 +31,7 @@ export const memberNames = {
   keptStatePrefix: 'state.diverged.',
   /** Temporary: hard links to the state's files, for a snapshot, a backup or a hash. */
   stateCopyPrefix: 'state.copy.',
-  /** The files of an unfinished snapshot. Releases before 0.7 delete it at startup, by its prefix. */
+  /** The files of an unfinished snapshot. */
   deliveredFiles: 'state.copy.delivered',
   /** An empty file by which a start recognizes a backup that was copied in. */
   knownBackupPrefix: 'known.',
@@ -51,7 +51,7 @@ export const memberNames = {
   forceRecord: 'force-new-cluster.done',
   /** Exists if the image has started this member on Bitnami's default address. */
   listenRecord: 'listens-on-all-addresses',
-  /** A pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
+  /** For stored data: a pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
   legacyDivergenceMarker: 'DIVERGED',
 } as const
 

@@ -63,7 +63,7 @@ export function countsAsNew(origin: Origin): boolean {
   return origin.id !== '' && ifNewMarks.some((mark) => origin[mark])
 }
 
-/** The recorded `--compact-to-fit` of each voter. A learner never leads, so it never compacts. Release 0.7 records none. */
+/** The recorded `--compact-to-fit` of each voter. A learner never leads, so it never compacts. A store of release 0.7 has none. */
 export function listVoterSettings({ memberSettings }: Origin): string[] {
   return memberSettings.filter(({ isLearner }) => !isLearner).map(({ compactToFit }) => compactToFit)
 }

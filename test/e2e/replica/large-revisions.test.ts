@@ -53,14 +53,13 @@ test('three members copy the large revisions of etcd', { skip: fullFormOnly || e
     await replica.assertConsistent()
   }
 
-  await t.test('the first one waits for a member that is down, and survives a crash of the leader', async () => {
+  await t.test('the first one survives a crash of the leader', async () => {
     const { id } = await source.leases.grant(3600)
     await fill(source, id)
     const leader = await replica.leader()
     const [follower = assert.fail()] = await replica.followers()
     await follower.stop()
     await source.leases.revoke(id)
-    await replicaCalls(client).waitFor('the wait is reported', ({ error }) => error.includes('is down or older'))
     await leader.kill()
     await replica.startAll()
     await assertAllCopied()

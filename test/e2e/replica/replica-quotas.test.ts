@@ -58,7 +58,6 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
   await t.test("no quota at a feed's target blocks a revision, and the target ends with the same quotas", async () => {
     const [snapshot, dataDir] = [join(directory, 'snapshot'), join(directory, 'target')]
     await client.quotas.set('removed/', { keys: 1 })
-    // Without a byte limit in the snapshot, the restore does not enable the target's allowance.
     await client.quotas.set('a/', { keys: 1 })
     await save(client, snapshot)
     await client.quotas.remove('a/')

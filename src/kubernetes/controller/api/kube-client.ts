@@ -270,7 +270,7 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
 
   /**
    * Adds or removes the reference to the StatefulSet. Deleting the StatefulSet with `--cascade=orphan` removes it from the
-   * controller's objects, which would then outlive an uninstall. Releases before 0.6 also set it on certificates that must stay.
+   * controller's objects, which would then outlive an uninstall. Certificates stored before 0.6 may also have it, and must stay.
    */
   async #correctOwner<T extends KubernetesObject>(
     call: 'updateMembership' | 'updateSecret',

@@ -8,8 +8,7 @@
  * - A member compares once before it serves, and does not start if a peer differs (feature gate `InitialCorruptCheck`).
  *
  * Hashes are comparable only at the same revision and compact revision, so a lagging or unreachable member is skipped.
- * Early 0.1 builds compute a different hash where no key exists, so nothing is compared while such a member is in the
- * cluster.
+ * Nothing is compared until the members have agreed on a protocol level, which fixes the hash of a store without keys.
  *
  * A member whose hash differs from a quorum's gets the CORRUPT alarm, even if it is the leader. Without such a quorum,
  * the leader's hash is trusted for the current state, as in etcd. For compaction hashes no member can be blamed in that

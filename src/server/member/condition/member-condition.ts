@@ -33,7 +33,7 @@ export class MemberCondition {
     return this.#conditions[0]
   }
 
-  /** The worst condition of the member's data. Repairs go by it, and release 0.5 knows no other conditions. */
+  /** The worst condition of the member's data. Repairs go by it. */
   get ofData(): Condition {
     return conditionsOf({ ...this.#facts, availability: 'available', slowCause: undefined })[0]
   }

@@ -26,7 +26,7 @@ export interface Divergence {
 
 /** The record of an outvoted member, with what a later comparison must cover. */
 export interface Verdict extends Divergence {
-  /** The member's commit index at the time. Release 0.5 did not record it. */
+  /** The member's commit index at the time. A stored verdict of release 0.5 lacks it. */
   readonly commit: number | undefined
   /** True if the difference may lie before the newest rows, so that no sample refutes it. */
   readonly needsFullHash: boolean

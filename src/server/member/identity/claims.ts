@@ -32,7 +32,7 @@ function findMatch(own: DirectoryClaim, peer: DirectoryClaim): Match {
 
 function hasOtherOrigin({ origin }: DirectoryClaim, { origin: other }: DirectoryClaim): boolean {
   if (origin.id === '' || other.id === '' || origin.id === other.id || origin.kind === 'adopted') return false
-  // A member that ran release 0.5 adopts its own origin for its peers' history, but never before theirs was assigned.
+  // For stored data: a directory of release 0.5 adopts its own origin for its peers' history, but never before theirs was assigned.
   return other.kind !== 'adopted' || origin.timeMs > other.timeMs
 }
 
@@ -48,7 +48,7 @@ export function contradicts(claim: DirectoryClaim, other: DirectoryClaim): boole
 }
 
 /**
- * True if `other` and the recorded directory may be copies of one directory from before 0.7, each of which has adopted an ID.
+ * For stored data: true if `other` and the recorded directory may be copies of one directory from before 0.7, each of which has adopted an ID.
  *
  * Copies have no record of each other, so two of them can form a quorum. A member that rejected them would be left out with the
  * newest writes. A directory that began empty or was restored from a snapshot adopts an ID too, but has another origin.

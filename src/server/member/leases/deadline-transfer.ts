@@ -17,8 +17,8 @@
  *    lease, and no clocks are compared.
  * 6. A lease keeps at least a minute, or its TTL if that is less, in which its holder can find the new leader.
  *
- * Each message stands alone, and the leases of a lost message keep their restarted TTL. Release 0.6 neither sends nor
- * serves the call. Sending the times before the transfer, or through the log, would delay the transfer, and renewals
+ * Each message stands alone, and the leases of a lost message keep their restarted TTL.
+ * Sending the times before the transfer, or through the log, would delay the transfer, and renewals
  * would have to stop until its outcome is known.
  */
 import type { LeaseTimes } from '../../../consensus/peer/call-messages.ts'

@@ -80,7 +80,7 @@ export class Consensus {
   #stopped = false
   /** With C-Raft, heartbeats bypass this loop, so a halted member campaigns like any other. */
   #leaderlessTicks = 0
-  /** The `replicatedIndex` in the last heartbeat received. A leader of release 0.3 sends 0. */
+  /** The `replicatedIndex` in the last heartbeat received. */
   #announcedIndex = 0
   /** The number of entries committed but not applied, as of the core's last step. */
   applyBacklog = 0

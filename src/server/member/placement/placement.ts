@@ -135,7 +135,7 @@ export class Placement {
     this.history.merge(report, nowMs)
   }
 
-  /** A peer that has never reported, such as one of release 0.5, counts as ordinary. */
+  /** A peer that has never reported counts as ordinary. */
   fitnessOf(id: bigint): Fitness {
     const known = id === this.#options.memberId ? { report: this.#own, round: this.#round } : this.#reports.get(id)
     if (known === undefined) return {}

@@ -5,7 +5,6 @@
  *
  *   | completedMs doublele | lastTable doublele | owedScrubs u8, unless it is 0 | crc32c u32le |
  *
- * Release 0.6 ignores a record with `owedScrubs`, and therefore scrubs too.
  */
 import { join } from 'node:path'
 import { crc32c } from '../../../base/crc32c.ts'

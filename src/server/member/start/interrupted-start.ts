@@ -1,5 +1,5 @@
 /**
- * Earlier releases built the state and the WAL in their final location, so an interrupted first start left incomplete
+ * For stored data: earlier releases built the state and the WAL in their final location, so an interrupted first start left incomplete
  * files there. Such a start is simply repeated. The same files can also belong to a member that has lost its WAL or its
  * state, and that case is rejected.
  */

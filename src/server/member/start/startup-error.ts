@@ -50,7 +50,7 @@ export function rejectOlderServer(
   throw new StartupError('incompatibleVersion', text)
 }
 
-/** @throws StartupError if an earlier release dropped the table of applied proposals from the state */
+/** For stored data. @throws StartupError if an earlier release dropped the table of applied proposals from the state */
 export function rejectMissingProposalTable({ lacksProposalTable: lacksProposals, engine }: StateMachine): void {
   if (!lacksProposals) return
   const text =

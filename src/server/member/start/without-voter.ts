@@ -1,5 +1,5 @@
 /**
- * Detects a bad import by an earlier release. etcd's member list can wrongly show a voter as a learner (see
+ * For stored data: detects a bad import by an earlier release. etcd's member list can wrongly show a voter as a learner (see
  * `configuration.ts`), and that release trusted the list. The resulting cluster has no voter and has never served
  * requests. Its only member therefore becomes a voter, as with `--force-new-cluster`.
  */

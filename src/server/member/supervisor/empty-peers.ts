@@ -1,6 +1,6 @@
 /**
- * The fallback for peers without a recorded directory ID, such as those of earlier releases. It keeps the ones that have never
- * held a key away from the Raft core of a member that has.
+ * For stored data: a directory from before 0.7 has no record of its peers' directory IDs until it has run with them. This fallback
+ * keeps the peers without such a record that have never held a key away from the Raft core of a member that has.
  *
  * Such a peer is either far behind, or has bootstrapped again below an empty mount point. In the second case its log would
  * stop this member or be joined to this member's, and its vote would elect a leader that lacks committed entries.

@@ -20,7 +20,6 @@ export interface LastStatus extends MemberStatus {
  * region leader, for choosing a member to fetch entries from, and for status output. Safety depends on it only
  * after a disk has lost synced writes: see `abstention.ts`.
  *
- * Members of release 0.1 send announcements but no statuses.
  */
 export class PeerView {
   readonly announcements = new Map<RegionId, LastAnnouncement>()

@@ -56,7 +56,7 @@ export class ProxiedKeys implements KeysPort {
     const { auth } = this.#local.member
     const read = () =>
       this.#read(async (member) => {
-        // etcd and release 0.7 would compare with the member's local state, however outdated.
+        // etcd would compare with the member's local state, however outdated.
         if (onlyCompares(request)) await member.readRevision()
         return member.call(KvService.methods.txn, request)
       }).then(toTxnResult)

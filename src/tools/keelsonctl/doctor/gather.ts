@@ -86,7 +86,7 @@ export async function gatherReplica(
   } catch (error) {
     const code = codeOf(error)
     if (code === undefined) throw error
-    // etcd and release 0.1 do not have this service.
+    // etcd does not have this service.
     return code === Code.Unimplemented ? {} : { status, trouble: causeMessage(error) }
   }
 }

@@ -5,7 +5,7 @@ import { DiagnosticsService, type MemberReportsResponse } from '../../../generat
 import { getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
 
-/** Returns undefined if the member cannot report, as with etcd and releases before 0.5. */
+/** Returns undefined if the member cannot report, as with etcd. */
 export async function fetchMemberReports(
   client: Client,
   options: { readonly endpoint: string; readonly timeoutMs: number },

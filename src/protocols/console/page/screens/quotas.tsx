@@ -89,9 +89,7 @@ function SetQuota({ quota }: { quota?: Quota }) {
         initial={formatExactSize(quota?.limits.write_bytes_per_second)}
         placeholder="no limit"
       />
-      <p class="muted">
-        Sizes take a unit, such as 2 GiB or 500 MB.
-      </p>
+      <p class="muted">Sizes take a unit, such as 2 GiB or 500 MB.</p>
     </FormDialog>
   )
 }
