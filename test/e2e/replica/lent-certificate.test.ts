@@ -1,8 +1,7 @@
-/** A standby of a source that is protected only by client certificates. The standby listens on every address of this machine. */
+/** A standby of a source that is protected only by client certificates. The tests run in a network namespace of their own. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
-import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client, readTlsFiles } from '../../../src/client/index.ts'
@@ -11,15 +10,13 @@ import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
+import { enterNetworkNamespace, namespaceAddress } from '../../support/network-namespace.ts'
 import { replicaCalls } from '../../support/replica.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
-const ownAddress = Object.values(networkInterfaces())
-  .flat()
-  .find((each) => each?.family === 'IPv4' && !each.internal)?.address
-const skip = ownAddress === undefined && 'this machine has only loopback addresses'
+const skip = enterNetworkNamespace()
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 const rejected = { reason: 'AnonymousOnReplica' }
 const bothRemedies = /--client-cert-auth.*--follow-allow-anonymous.*Nothing was changed/
@@ -27,7 +24,7 @@ const bothRemedies = /--client-cert-auth.*--follow-allow-anonymous.*Nothing was 
 async function issueFiles(directory: string) {
   const issuer = new TestCa('source')
   const ca = await replaceFile(join(directory, 'ca.pem'), issuer.cert)
-  const pair = await writePair(directory, 'pair', issuer.issue({ hosts: ['127.0.0.1', ownAddress ?? ''] }))
+  const pair = await writePair(directory, 'pair', issuer.issue({ hosts: ['127.0.0.1', namespaceAddress] }))
   return {
     files: { ca, ...pair, client: pair },
     tls: readTlsFiles({ ca, ...pair }),
@@ -40,14 +37,14 @@ function listenEverywhere({ clientPort }: ClusterMember, schemes = ['http']): st
   return `--listen-client-urls=${schemes.map((scheme) => `${scheme}://0.0.0.0:${clientPort}`)}`
 }
 
-function connect(host: string | undefined, { clientPort }: ClusterMember, tls?: ReturnType<typeof readTlsFiles>) {
+function connect(host: string, { clientPort }: ClusterMember, tls?: ReturnType<typeof readTlsFiles>) {
   return new Client({ endpoints: [`${host}:${clientPort}`], tls, ...timeouts })
 }
 
 /** The two ends of this connection differ, as they do for a client on another machine, or behind a service mesh. */
 async function statusFromElsewhere({ clientPort: port }: ClusterMember, path: string, body?: object) {
   const method = body === undefined ? 'GET' : 'POST'
-  const sent = request({ host: ownAddress, localAddress: '127.0.0.1', port, path, method, agent: false })
+  const sent = request({ host: namespaceAddress, localAddress: '127.0.0.1', port, path, method, agent: false })
   const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage]
   response.destroy()
   return response.statusCode
@@ -69,7 +66,7 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
     assert.equal((await standby.ended()).code, 1)
     assert.match(failed.transcript(), bothRemedies)
     await standby.start(['--follow-allow-anonymous'])
-    await using anonymous = connect(ownAddress, standby)
+    await using anonymous = connect(namespaceAddress, standby)
     assert.equal(await anonymous.get('secret'), 'kept')
   })
 
@@ -77,13 +74,13 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
     await t.test(`with data, it starts and serves only known clients (${grpcHost})`, async () => {
       await standby.stop()
       await standby.start([`--grpc-host=${grpcHost}`])
-      await using anonymous = connect(ownAddress, standby)
+      await using anonymous = connect(namespaceAddress, standby)
       await assert.rejects(anonymous.put('secret', 'overwritten'), rejected)
       await assert.rejects(anonymous.kv.get('secret', { serializable: true }), rejected)
       await using watch = anonymous.watch('secret', { startRevision: 1 })
       await assert.rejects(watch[Symbol.asyncIterator]().next(), rejected)
       await using local = connect('127.0.0.1', standby)
-      await using certified = connect(ownAddress, standby, tls)
+      await using certified = connect(namespaceAddress, standby, tls)
       assert.deepEqual([await local.get('secret'), await certified.get('secret')], ['kept', 'kept'])
     })
   }
@@ -98,7 +95,7 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
 
   await t.test('a process cannot join from another address', async () => {
     const joiner = await cluster.newMember([`--join=${standby.peerUrl}`])
-    const peerUrl = joiner.peerUrl.replace('127.0.0.1', ownAddress ?? '')
+    const peerUrl = joiner.peerUrl.replace('127.0.0.1', namespaceAddress)
     const failed = joiner.spawn([`--initial-advertise-peer-urls=${peerUrl}`])
     assert.equal((await joiner.ended()).code, 2)
     assert.match(failed.transcript(), /member add m2 --learner/)
@@ -110,9 +107,9 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
       await source.member(0).kill()
       await standby.stop()
       await standby.start()
-      await using anonymous = connect(ownAddress, standby)
+      await using anonymous = connect(namespaceAddress, standby)
       await assert.rejects(anonymous.kv.get('secret', { serializable: true }), rejected)
-      const endpoints = `--endpoints=${ownAddress}:${standby.clientPort}`
+      const endpoints = `--endpoints=${namespaceAddress}:${standby.clientPort}`
       const { status, stderr } = await runKeelsonctl([endpoints, 'replica', 'promote', '--source-lost'])
       assert.equal(status, 0, stderr)
       assert.equal(await anonymous.get('secret'), 'kept')
@@ -133,12 +130,12 @@ test('a standby of a source with authentication needs no certificates, until tha
   const standby = cluster.member(0)
   await standby.start([`--follow=${primary.clientUrl}`, listenEverywhere(standby)])
   const credentials = rootLogin
-  await using root = new Client({ endpoints: [`${ownAddress}:${standby.clientPort}`], credentials, ...timeouts })
+  await using root = new Client({ endpoints: [`${namespaceAddress}:${standby.clientPort}`], credentials, ...timeouts })
   await root.put('k', 'v')
 
   await using atSource = new Client({ endpoints: [primary.clientUrl], tls, credentials, ...timeouts })
   await atSource.auth.disable()
-  await using anonymous = connect(ownAddress, standby)
+  await using anonymous = connect(namespaceAddress, standby)
   await eventually('anonymous clients are rejected', () =>
     assert.rejects(anonymous.get('k'), rejected).then(() => true),
   )
@@ -175,7 +172,7 @@ test('a demotion is rejected at an open leader, and ends the anonymous streams o
 
   await ctl('move-leader', open.idHex)
   await assert.rejects(calls.demote(), bothRemedies)
-  await using anonymous = connect(ownAddress, open)
+  await using anonymous = connect(namespaceAddress, open)
   await using watch = anonymous.watch('k', { startRevision: 1 })
   const events = watch[Symbol.asyncIterator]()
   await events.next()
