@@ -3,8 +3,7 @@ import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
 import { RequestError } from '../../../base/errors.ts'
 import type { LeaseKeepAliveRequest, LeaseKeepAliveResponseInit } from '../../../generated/etcdserverpb/lease.ts'
-import type { LeasesPort } from '../calls/member-port.ts'
-import type { CommandRequest } from '../calls/member-port.ts'
+import type { CommandRequest, LeasesPort } from '../calls/member-port.ts'
 import { leaseHandlers } from './lease.ts'
 
 const header = { clusterId: 12n, memberId: 10n, revision: 7, raftTerm: 3 }
