@@ -123,7 +123,7 @@ const administration = {
   InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/access.md#set-a-quota)'],
   QuotaNotFound: ['No', 'The prefix has no quota', 'See `keelsonctl quota list`'],
   TooManyQuotas: ['No', 'The list of quotas is full', 'Remove one'],
-  QuotasNotSupported: ['No', 'A member is down, or runs a release without quotas', 'Start or upgrade it'],
+  QuotasNotSupported: ['No', 'A member has been down since the cluster was created or upgraded', 'Start it'],
   WrongDowngradeVersionFormat: ['No', 'The target is not a version', 'Give an etcd API version, such as `3.6`'],
   InvalidDowngradeTargetVersion: ['No', 'The target is not one minor version below the cluster version', downgrade],
   ClusterVersionUnavailable: ['No', 'The members have not agreed on a version yet', 'Start all members'],

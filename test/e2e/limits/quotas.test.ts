@@ -46,7 +46,7 @@ test('three members enforce quotas alike', async (t) => {
   await using client = connect(first.endpoint)
   const ctl = (...args: string[]) => runKeelsonctl(['--endpoints', first.endpoint, ...args])
 
-  await t.test('the first quota needs all members, and a request that fails does not raise the level', async () => {
+  await t.test('bad requests are rejected, and the first quota needs only a quorum', async () => {
     await assert.rejects(client.quotas.remove('/none/'), { reason: 'QuotaNotFound', message: /"\/none\/"/ })
     const invalid = client.call(QuotasService.methods.quotaSet, { prefix: '/a/', limits: { keys: -5 } })
     await assert.rejects(invalid, { reason: 'InvalidQuota', message: /keys is -5/ })
@@ -54,7 +54,7 @@ test('three members enforce quotas alike', async (t) => {
     await assert.rejects(client.quotas.set('/a/', {}), { message: /at least one limit/ })
     await assert.rejects(client.quotas.set('/a/', { bytes: 0 }), /bytes must be an integer above 0, got number 0/)
     await second.stop()
-    await assert.rejects(client.quotas.set('/a/', { keys: 1 }), { reason: 'QuotasNotSupported' })
+    await eventually('a quota is set', () => client.quotas.set('/a/', { keys: 5 }))
     await second.start()
   })
 

@@ -150,18 +150,11 @@ test('the fast path', async (t) => {
     await writeFast()
   })
 
-  await t.test('closes for a downgrade, and reopens when the downgrade is canceled', async () => {
-    const { raftTerm } = await a.status()
+  await t.test('stays open through a downgrade', async () => {
     await ctl('downgrade', 'enable', '3.6')
-    await untilClosed('the cluster version does not allow it')
-    await writeEverywhere()
-    const publications = (): number => b.running.lines.filter(({ msg }) => /^published local/.test(String(msg))).length
-    const before = publications()
-    await ctl('downgrade', 'cancel')
-    await eventually('a follower gets an epoch without a write, unless it set the version as leader', async () => {
-      return publications() > before || (await b.status()).raftTerm > raftTerm || undefined
-    })
+    await a.running.waitForLine(({ msg }) => msg === 'The server is ready to downgrade')
     await writeFast()
+    await ctl('downgrade', 'cancel')
   })
 
   await t.test('stays closed when latency between members is low, and status and doctor report that', async () => {

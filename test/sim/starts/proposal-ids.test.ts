@@ -73,7 +73,7 @@ test('state whose proposal table an earlier release dropped is rejected, except 
   assert.deepEqual(await withDrainedMember(files, alone, keysOf), ['a=v@2'])
 })
 
-test("a received snapshot's proposal table survives a release that drops the end of the applied record", async () => {
+test("a proposal table that release 0.1 stored only in the configuration is recovered", async () => {
   await withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     await put(host, 'a', 'v')
     const { machine } = host.member
@@ -81,7 +81,9 @@ test("a received snapshot's proposal table survives a release that drops the end
     const { applied, rows } = await readStateStream((await openStateStream(machine.engine)).chunks)
     const engine = await openEngine({ kind: 'memory', directory: '/state', files: new SimulatedDisk(2).start() })
     for await (const chunk of rows) await engine.write(chunk)
-    await engine.write([{ key: appliedKey, value: encodeApplied({ ...applied, proposals: undefined }) }])
+    const fields = { ...JSON.parse(String(applied.confState)), proposals: applied.proposals?.toString('base64') }
+    const stored = { ...applied, confState: Buffer.from(JSON.stringify(fields)), proposals: undefined }
+    await engine.write([{ key: appliedKey, value: encodeApplied(stored) }])
     const upgraded = await openStateMachine(engine)
     assert.deepEqual(upgraded.appliedProposals.encode(), defined(applied.proposals, 'a table'))
     await upgraded.close()

@@ -27,7 +27,11 @@ export const operations = {
   downgrade: operation(async (client, { world, forMs, note }) => {
     note(`a downgrade is enabled, and canceled ${forMs} ms later`)
     await client.call(maintenance.downgrade, { action: DowngradeAction.ENABLE, version: '3.6' })
-    await world.outside.sleep(forMs)
+    const keptMs = Math.floor(forMs / 8)
+    await world.outside.sleep(keptMs)
+    // A leader of 0.8 would also lower the protocol level.
+    world.leader?.member?.consensus.propose({ case: 'clusterVersionSet', value: { ver: '3.6.0' } }, () => undefined)
+    await world.outside.sleep(forMs - keptMs)
     await client.call(maintenance.downgrade, { action: DowngradeAction.CANCEL })
   }),
   restore: operation(restore),
