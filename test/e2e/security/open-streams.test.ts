@@ -45,7 +45,7 @@ class Transcript {
   }
 
   async assertEnds(name: string, status: string, secret: string): Promise<void> {
-    await this.until(`${name} ends`, () => this.isOver)
+    await this.until(`${name} ends`, () => this.isOver || this.has(secret))
     assert.ok(this.text.includes(status) && !this.has(secret), `${name}: ${this.text.slice(-300)}`)
   }
 }
@@ -213,7 +213,7 @@ test('streams on every interface end with their access, and clients that still h
   })
 })
 
-test('a change that arrives in a snapshot ends a watch before its events, and leaves the others alone', async () => {
+test('a change that arrives in a snapshot ends a watch before its events, and leaves the others alone', async (t) => {
   const args = ['--bcrypt-cost=4', '--snapshot-count=20', '--snapshot-catchup-entries=5']
   await using cluster = await startCluster({ args, proxied: true })
   const leader = await cluster.leader()
@@ -231,6 +231,17 @@ test('a change that arrives in a snapshot ends a watch before its events, and le
   await follower.running.waitForLine(({ msg }) => msg === 'applied database snapshot')
   await ofAnn.assertEnds('the watch', retryable, 'secret')
   await ofRoot.until("root's watch continues", () => ofRoot.has('secret'))
+
+  await t.test('watches, snapshots and hashes still work without a quorum', async () => {
+    const own = await eventually('root logs in', () => fetchAuthToken(follower.client, 'root', rootLogin.password))
+    for (const member of cluster.running) if (member !== follower) await member.kill()
+    const snapshot = openGrpc(follower.client, methods.snapshot, {}, own).transcript
+    const watch = await openWatch(follower.client, own)
+    await follower.client.call(methods.hashKv, {}, { metadata: { token: own } })
+    await snapshot.until('the snapshot ends', () => snapshot.isOver)
+    for (const { text } of [watch, snapshot]) assert.doesNotMatch(text, /etcdserver: |keelson: /)
+    assert.equal(watch.isOver, false)
+  })
 })
 
 test('a watch at a standby ends once the standby has copied the change', { skip: fullFormOnly }, async () => {
