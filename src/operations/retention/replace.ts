@@ -18,9 +18,13 @@ import {
   isS3,
   type SnapshotStore,
 } from '../backup/snapshot-store.ts'
+import { predates } from '../lineage/inference.ts'
 import { nameSnapshot, openHistory } from './catalog.ts'
 import { findLostWrites, type SnapshotState } from './continuity.ts'
 import { readOriginFile } from './origin-file.ts'
+
+/** A database has at least four pages. */
+const snapshotBytesMin = 4 * 4096
 
 export interface Destination {
   readonly store: SnapshotStore
@@ -55,9 +59,14 @@ export async function keepIfIrreplaceable(
 ): Promise<void> {
   const { store, signal, warn } = destination
   if (!(await isTaken(store, name))) return
-  const reason = await compare(destination, name, open).catch((error: unknown) => {
+  const reason = await compare(destination, name, open).catch(async (error: unknown) => {
     signal.throwIfAborted()
+    const evidence = await judgeUnreadable(store, name, open).catch((cause: unknown) => {
+      warn(`the age and size of the old ${name} cannot be compared: ${errorMessage(cause)}`)
+    })
+    if (evidence !== undefined) return `${evidence}, and cannot be read: ${errorMessage(error)}`
     warn(`the old ${name} is replaced without a comparison: ${errorMessage(error)}`)
+    return undefined
   })
   if (reason === undefined) return
   const keptName = `${name}${nameSnapshot('.kept-{time}', Date.now())}-${randomBytes(4).toString('hex')}`
@@ -89,6 +98,19 @@ async function compare(
   } finally {
     await newer[Symbol.asyncDispose]?.()
   }
+}
+
+/**
+ * Returns the evidence that a file which cannot be read is not a backup of this history. Keeping every such file would fill the
+ * disk of a script that encrypts each snapshot in place, or gives it to another user.
+ */
+async function judgeUnreadable(store: SnapshotStore, name: string, open: OpenNewSnapshot): Promise<string | undefined> {
+  if ((await store.size(name)) < snapshotBytesMin) return undefined
+  const newer = await open()
+  await newer[Symbol.asyncDispose]?.()
+  if (isS3(name) || newer.origin === undefined)
+    return newer.revision <= 1 ? 'it is not known to be empty like the new one' : undefined
+  return predates((await lstat(name)).mtimeMs, newer.origin) ? 'it is older than this cluster' : undefined
 }
 
 /** S3 cannot rename, and its copy request is limited to 5 GB. A copy through this process needs no further permission. */

@@ -1,6 +1,6 @@
 /** `snapshot save` under a name that is taken. */
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
@@ -49,6 +49,20 @@ for (const flags of [[], [recipient]]) {
     assert.deepEqual(readFileSync(kept), content)
   })
 }
+
+test('a file that cannot be read is renamed only if it is older than the cluster', async (t) => {
+  const name = join(testDirectory(t), 'etcd.db')
+  await save(name, original, [recipient])
+  // Release 0.8 wrote no such file.
+  rmSync(`${name}.origin`)
+  const words = ['snapshot', 'save', name, `--endpoints=${original.endpoint}`, recipient]
+  assert.match((await runKeelsonctl(words)).stderr, /replaced without a comparison/)
+  rmSync(`${name}.origin`)
+  const content = readFileSync(name)
+  utimesSync(name, 1000, 1000)
+  const kept = (await save(name, reinstalled, [recipient])) ?? assert.fail('not renamed')
+  assert.deepEqual(readFileSync(kept), content)
+})
 
 test('a renamed file belongs to no series, and is not pruned', { skip: fullFormOnly }, async (t) => {
   const directory = testDirectory(t)
