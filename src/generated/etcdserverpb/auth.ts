@@ -569,12 +569,18 @@ export function fromJsonAuthStatusResponse(json: unknown, depth = 0): AuthStatus
 export interface AuthenticateRequest {
   readonly name: string
   readonly password: string
+  /**
+   * A Keelson extension, for saving a snapshot. The member needs no quorum to check the password, and returns a token that
+   * no other member accepts. The user needs the root role.
+   */
+  readonly forRescue: boolean
 }
 
 /** To be encoded: what is missing has its default. */
 export interface AuthenticateRequestInit {
   readonly name?: string | undefined
   readonly password?: string | undefined
+  readonly forRescue?: boolean | undefined
 }
 
 export const AuthenticateRequest: Codec<AuthenticateRequest, AuthenticateRequestInit> = {
@@ -615,6 +621,9 @@ export function sizeAuthenticateRequest(m: AuthenticateRequestInit): number {
   if (m.password !== undefined && m.password !== '') {
     bytes += 1 + sizeUtf8(m.password)
   }
+  if (m.forRescue !== undefined && m.forRescue) {
+    bytes += 2 + 1
+  }
   return bytes
 }
 
@@ -628,14 +637,20 @@ export function writeAuthenticateRequest(m: AuthenticateRequestInit, buffer: Buf
     buffer[at++] = 18
     at = writeUtf8(buffer, at, m.password)
   }
+  if (m.forRescue !== undefined && m.forRescue) {
+    buffer[at++] = 192
+    buffer[at++] = 62
+    at = writeBool(buffer, at, m.forRescue)
+  }
   return at
 }
 
-const fieldsOfAuthenticateRequest: FieldNames = { 1: 'name', 2: 'password' }
+const fieldsOfAuthenticateRequest: FieldNames = { 1: 'name', 2: 'password', 1000: 'forRescue' }
 
 export function readAuthenticateRequest(r: Reader): AuthenticateRequest {
   let name: string = ''
   let password: string = ''
+  let forRescue: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -646,17 +661,21 @@ export function readAuthenticateRequest(r: Reader): AuthenticateRequest {
       case 18:
         password = r.utf8()
         break
+      case 8000:
+        forRescue = r.bool()
+        break
       default:
         r.skip(tag, 'etcdserverpb.AuthenticateRequest', fieldsOfAuthenticateRequest)
     }
   }
-  return { name, password }
+  return { name, password, forRescue }
 }
 
 export function createAuthenticateRequest(init?: AuthenticateRequestInit): AuthenticateRequest {
   return {
     name: init?.name ?? '',
     password: init?.password ?? '',
+    forRescue: init?.forRescue ?? false,
   }
 }
 
@@ -664,6 +683,7 @@ export function toJsonAuthenticateRequest(m: AuthenticateRequestInit, _lists?: L
   const json: JsonObject = {}
   if (m.name !== undefined && m.name !== '') json['name'] = m.name
   if (m.password !== undefined && m.password !== '') json['password'] = m.password
+  if (m.forRescue !== undefined && m.forRescue) json['forRescue'] = m.forRescue
   return json
 }
 
@@ -673,6 +693,7 @@ export function fromJsonAuthenticateRequest(json: unknown, depth = 0): Authentic
   return {
     name: fromText(pick(from, 'name', 'name'), 'etcdserverpb.AuthenticateRequest.name'),
     password: fromText(pick(from, 'password', 'password'), 'etcdserverpb.AuthenticateRequest.password'),
+    forRescue: fromBool(pick(from, 'forRescue', 'forRescue'), 'etcdserverpb.AuthenticateRequest.forRescue'),
   }
 }
 

@@ -7,8 +7,9 @@
 import { toError } from '../../base/error-message.ts'
 import { Code, hasReason } from '../../base/errors.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
-import { codeOf, DialError } from '../../client/errors.ts'
+import { codeOf, DialError, isTransient } from '../../client/errors.ts'
 import { Client } from '../../client/index.ts'
+import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { MaintenanceService, type StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { httpGet } from './shared/member-http.ts'
@@ -24,6 +25,8 @@ interface Candidate {
   readonly endpoint: string
   /** Has only this endpoint, so the snapshot uses the connection of the check, also through a load balancer. */
   readonly client: Client
+  /** Replaces the client's own login, which needs a quorum. */
+  readonly token?: string | undefined
 }
 
 interface CheckedCandidate extends Candidate {
@@ -55,9 +58,9 @@ export async function chooseMember(session: Session, signal: AbortSignal): Promi
     const current = checked.filter(({ failure }) => failure === undefined)
     requireOneCluster(current)
     chosen = current[0] ?? (await findNewest(checked, session, signal))
-    const { endpoint, client, failure } = chosen
+    const { endpoint, client, token, failure } = chosen
     const doubt = failure && `${endpoint} could not confirm with a quorum that it is up to date (${failure.message})`
-    return { endpoint, client, doubt, [Symbol.dispose]: () => client.close() }
+    return { endpoint, client, token, doubt, [Symbol.dispose]: () => client.close() }
   } finally {
     for (const { client } of candidates) if (client !== chosen?.client) client.close()
   }
@@ -128,9 +131,12 @@ async function findNewest(
   session: Session,
   signal: AbortSignal,
 ): Promise<CheckedCandidate> {
-  const reachable = checked.filter(({ failure }) => !(failure?.cause instanceof DialError))
+  const connected = checked.filter(({ failure }) => !(failure?.cause instanceof DialError))
+  const logins = await Promise.allSettled(connected.map((each) => logInForRescue(each, session, signal)))
+  // A member that is far behind may not know the password.
+  const reachable = logins.flatMap((login) => (login.status === 'fulfilled' ? [login.value] : []))
   const [first] = reachable
-  if (first === undefined) throw checked[0]?.failure
+  if (first === undefined) throw logins[0]?.status === 'rejected' ? logins[0].reason : checked[0]?.failure
   if (reachable.length === 1) return first
   const results = await Promise.allSettled(
     reachable.map(async (candidate) => ({ candidate, ...(await readStatus(candidate, session, signal)) })),
@@ -141,11 +147,35 @@ async function findNewest(
   return newest?.candidate ?? first
 }
 
-export function readStatus({ client }: Candidate, session: Session, signal: AbortSignal): Promise<StatusResponse> {
+/** etcd and release 0.8 treat the request as an ordinary login. Without a token, the snapshot's call tries the client's own login. */
+async function logInForRescue(
+  candidate: CheckedCandidate,
+  session: Session,
+  signal: AbortSignal,
+): Promise<CheckedCandidate> {
+  const { credentials } = await session.clientOptions()
+  if (credentials === undefined || !isTransient(candidate.failure)) return candidate
+  const request = { name: credentials.user, password: credentials.password, forRescue: true }
+  // The member first tries to catch up for an election timeout, which is five seconds between regions.
+  const options = { timeoutMs: Math.max(session.globals['command-timeout'], confirmMsMax), signal }
+  return candidate.client.call(AuthService.methods.authenticate, request, options).then(
+    ({ token }) => ({ ...candidate, token }),
+    (error: unknown) => {
+      if (isTransient(error) || hasReason(error, 'AuthNotEnabled')) return candidate
+      throw error
+    },
+  )
+}
+
+export function readStatus(
+  { client, token }: Candidate,
+  session: Session,
+  signal: AbortSignal,
+): Promise<StatusResponse> {
   return client.call(
     MaintenanceService.methods.status,
     { withOrigin: true },
-    { timeoutMs: getTimeoutMs(session), signal },
+    { timeoutMs: getTimeoutMs(session), signal, token },
   )
 }
 

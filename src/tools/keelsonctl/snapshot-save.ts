@@ -124,7 +124,7 @@ the snapshots from before a reinstallation or a restore:
     async function save(writeChunks: (chunks: AsyncIterable<Buffer>) => Promise<NewSnapshot>): Promise<NewSnapshot> {
       const write = (chunks: AsyncIterable<Buffer>) => runStep(`save ${name}`, writeChunks(chunks))
       if (member === undefined) return snapshotDirectory(flags['data-dir'], flags, session, write)
-      const snapshot = member.client.maintenance.snapshot({ timeoutMs, signal })
+      const snapshot = member.client.maintenance.snapshot({ timeoutMs, signal, token: member.token })
       using progress = showProgress({ label: `saving ${name}` })
       const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member))
       version = snapshot.version
@@ -208,14 +208,17 @@ async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: Sn
 }
 
 /** Adds the outcome and a remedy to a failure that another attempt may avoid. */
-function explainFailure(cause: unknown, { endpoint, doubt }: Pick<SnapshotMember, 'endpoint' | 'doubt'>): unknown {
+function explainFailure(
+  cause: unknown,
+  { endpoint, doubt, token }: Pick<SnapshotMember, 'endpoint' | 'doubt' | 'token'>,
+): unknown {
   if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) return cause
   const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
   const remedy = isTooSlow
     ? 'Run the command again with a longer --command-timeout'
     : 'Check the member and run the command again, or select another member with --endpoints'
   const rescue =
-    doubt === undefined
+    doubt === undefined || token !== undefined
       ? ''
       : ". The member may have no quorum, which a login needs: then run 'keelsonctl snapshot save --data-dir DIR FILE' on its machine"
   const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}${rescue}`

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
+import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { TestServer } from '../../../src/testing/index.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
@@ -49,6 +50,31 @@ test('a member that is cut off is passed over, and its own snapshot deletes noth
   assert.equal(rescue.status, 0, rescue.stderr)
   assert.match(rescue.stderr, /^Warning: .* may lack acknowledged writes\n$/)
   assert.ok(readFileSync(file).includes('acknowledged'))
+})
+
+test('root rescues the newest data with a password, and no other user logs in without a quorum', async (t) => {
+  await using server = await TestServer.start({ members: 3 })
+  const { auth } = server.client()
+  for (const user of ['root', 'alice']) await auth.addUser(user, 'password')
+  await auth.grantRole('root', 'root')
+  await auth.enable()
+  const [cutOff = '', ...others] = server.endpoints
+  const credentials = { user: 'root', password: 'password' }
+  await server.client({ endpoints: cutOff, credentials }).get('order')
+  server.partition(0)
+  await server.leader()
+  await server.client({ endpoints: others, credentials }).put('order', 'acknowledged')
+  server.partition(1)
+
+  const file = join(testDirectory(t), 'etcd.db')
+  const words = ['snapshot', 'save', file, `--endpoints=${server.endpoints}`, '--user=root:password']
+  const rescue = await runKeelsonctl(words, { env: { KEELSONCTL_COMMAND_TIMEOUT: waitFor } })
+  assert.equal(rescue.status, 0, rescue.stderr)
+  assert.ok(readFileSync(file).includes('acknowledged'))
+  const logIn = (name: string, password: string) =>
+    server.client({ endpoints: cutOff }).call(AuthService.methods.authenticate, { name, password, forRescue: true })
+  await assert.rejects(logIn('root', 'wrong'), /authentication failed/)
+  await assert.rejects(logIn('alice', 'password'), /permission denied/)
 })
 
 test('a list with two clusters is rejected', { skip: fullFormOnly }, async (t) => {

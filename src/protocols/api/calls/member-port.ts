@@ -95,6 +95,8 @@ export function toPromise<T = void>(
  */
 export type ReadScope = 'keys' | 'history' | 'cluster'
 
+export type LoginScope = 'cluster' | 'member' | 'rescue'
+
 export interface MemberInfo {
   readonly id: bigint
   /** Empty until the member has started once. */
@@ -161,8 +163,8 @@ export interface AuthPort {
   recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined
   /** Checks a password against local state, so it needs no quorum. Rejects if the password is wrong. */
   verifyPassword(user: string, password: string, call: Call): Promise<void>
-  /** Checks the password and returns a token. A token for only this `member` needs no quorum. */
-  authenticate(user: string, password: string, call: Call, scope?: 'cluster' | 'member'): Promise<string>
+  /** Checks the password and returns a token. A token for only this `member` needs no quorum. `rescue` is the same, for root only. */
+  authenticate(user: string, password: string, call: Call, scope?: LoginScope): Promise<string>
   /** Returns the hash in base64, as commands carry it. */
   hashPassword(password: string, call: Call): Promise<string>
   /** Each of the following throws a RequestError if the caller lacks permission. */

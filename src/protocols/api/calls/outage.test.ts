@@ -61,6 +61,7 @@ const rows: Record<string, readonly [MethodDefinition, request: object, metadata
   'the list of leases':           [LeaseService.methods.leaseLeases, {}, {}, 'DiskStalled CutOff -'],
   'the tree of keys':             [ExplorerService.methods.tree, {}, {}, 'DiskStalled CutOff -'],
   'a login':                      [AuthService.methods.authenticate, {}, {}, 'Overloaded Overloaded Overloaded'],
+  'a login for a rescue':         [AuthService.methods.authenticate, { forRescue: true }, {}, '- - -'],
   'the auth status':              [AuthService.methods.authStatus, {}, {}, 'Overloaded Overloaded Overloaded'],
   'the local member list':        [ClusterService.methods.memberList, {}, {}, '- - -'],
   'the current member list':      [ClusterService.methods.memberList, { linearizable: true }, {}, 'DiskStalled CutOff CutOff'],

@@ -11,7 +11,7 @@
 
 import { RequestError } from '../../../base/errors.ts'
 import { rpcTable } from '../../../base/rpc-table.ts'
-import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
+import { type AuthenticateRequest, AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
@@ -69,6 +69,7 @@ export function staysLocal(outage: Outage, { path }: MethodDefinition, request: 
   const { kind, recovery, isLocal, isAlwaysSerializable = false } = rpcTable.get(path) ?? {}
   if (kind === 'probe' || isLocal || path === watchPath) return true
   if (path === renewalPath) return outage.reason === 'DiskStalled'
+  if (path === AuthService.methods.authenticate.path) return (request as AuthenticateRequest).forRescue
   if (path === KvService.methods.txn.path) return routeTxn(request as TxnRequest) === TxnRoute.Local
   const { serializable, linearizable } = request as { readonly serializable?: boolean; readonly linearizable?: boolean }
   if (path === ClusterService.methods.memberList.path) return linearizable !== true

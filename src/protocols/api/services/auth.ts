@@ -41,8 +41,9 @@ export function authHandlers(
       })
     },
 
-    authenticate({ name, password }, call) {
-      backend.auth.authenticate(name, password, call, admission?.awaitsQuorum ? 'member' : 'cluster').then(
+    authenticate({ name, password, forRescue }, call) {
+      const scope = admission?.awaitsQuorum ? 'member' : forRescue ? 'rescue' : 'cluster'
+      backend.auth.authenticate(name, password, call, scope).then(
         (token) => call.reply({ header: header(backend), token }),
         (error: unknown) => call.fail(error),
       )

@@ -24,6 +24,7 @@ import {
   type CommandRequest,
   type Freshness,
   type Identity,
+  type LoginScope,
   type RequiredPermission,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
@@ -435,8 +436,10 @@ export class Access implements AuthPort {
     return Buffer.from(hash).toString('base64')
   }
 
-  async authenticate(user: string, password: string, call: Call, scope?: 'cluster' | 'member'): Promise<string> {
-    if (scope === 'member' || this.#options.isHaltedAlone()) return this.#authenticateLocally(user, password, call)
+  async authenticate(user: string, password: string, call: Call, scope: LoginScope = 'cluster'): Promise<string> {
+    if (scope === 'rescue') await this.tryToCatchUp()
+    if (scope !== 'cluster' || this.#options.isHaltedAlone())
+      return this.#authenticateLocally(user, password, call, scope)
     const { tokens, logger } = this.#options
     await this.#catchUp()
     for (;;) {
@@ -457,9 +460,11 @@ export class Access implements AuthPort {
     }
   }
 
-  async #authenticateLocally(user: string, password: string, call: Call): Promise<string> {
+  async #authenticateLocally(user: string, password: string, call: Call, scope: LoginScope): Promise<string> {
     await this.verifyPassword(user, password, call)
     const { revision } = this.#auth
+    // This member still serves serializable reads, and the password may be outdated. Only root can save a snapshot.
+    if (scope === 'rescue') throwIfFailed(this.#auth.checkAdmin({ username: user, revision }))
     if (this.#local?.revision !== revision) this.#local = { tokens: new SimpleTokens(0, randomInt), revision }
     const { tokens } = this.#local
     const login = { user, prefix: tokens.newPrefix(), index: 0, revision }
