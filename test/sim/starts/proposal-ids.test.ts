@@ -73,7 +73,7 @@ test('state whose proposal table an earlier release dropped is rejected, except 
   assert.deepEqual(await withDrainedMember(files, alone, keysOf), ['a=v@2'])
 })
 
-test("a proposal table that release 0.1 stored only in the configuration is recovered", async () => {
+test('a proposal table that release 0.1 stored only in the configuration is recovered', async () => {
   await withDrainedMember(new SimulatedDisk(1).start(), {}, async (host) => {
     await put(host, 'a', 'v')
     const { machine } = host.member
