@@ -35,7 +35,7 @@ export async function writeWithinQuotas<B>(batches: readonly B[], writer: BatchW
     try {
       await writer.write(batch)
     } catch (error) {
-      if (!errorMessage(error).startsWith(errorTable.QuotaExceeded.text)) throw error
+      if (!isQuotaExceeded(error)) throw error
       const quotas = await writer.listQuotas()
       const fit = (pending: readonly B[]): boolean => {
         const changes = pending.flatMap((each) => writer.changesOf(each))
@@ -48,6 +48,11 @@ export async function writeWithinQuotas<B>(batches: readonly B[], writer: BatchW
   }
   // In reverse, because a member plans a batch again from its first key, and would add pending changes of later keys.
   for (const batch of postponed.reverse()) await writer.write(batch)
+}
+
+/** True if a size quota has rejected a write. The console has only the error's text. */
+export function isQuotaExceeded(error: unknown): boolean {
+  return errorMessage(error).startsWith(errorTable.QuotaExceeded.text)
 }
 
 function hasRoom({ prefix, limits, usedKeys, usedBytes }: SizeQuota, allChanges: readonly SizeChange[]): boolean {

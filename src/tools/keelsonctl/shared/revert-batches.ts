@@ -1,5 +1,11 @@
-/** Writes the changes of a revert as ordinary transactions, in the order and at the pace that the quotas allow. */
-import { type SizeChange, writeWithinQuotas } from '../../../base/edit-order.ts'
+/**
+ * Writes the changes of a revert as ordinary transactions, in the order and at the pace that the quotas allow.
+ *
+ * No key may be deleted after a size quota has rejected an earlier one. For each few thousand keys, the puts therefore share one
+ * round trip, and the deletes the next. If a quota rejects a put, the rest is written in the order of the keys, where deletes
+ * can make room.
+ */
+import { isQuotaExceeded, type SizeChange, writeWithinQuotas } from '../../../base/edit-order.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { hasReason } from '../../../base/errors.ts'
 import { Client } from '../../../client/index.ts'
@@ -19,20 +25,19 @@ export const txnKeysMax = 128
 const txnBytesMax = 1 << 20
 /** The encoding of a key's comparison and operation, besides the key and the value. */
 const writeOverheadBytes = 32
-const roundTransactionsMax = 8
+const roundTransactionsMax = 32
 
 type Transaction = readonly KeyWrite[]
 
-/**
- * The unwritten ones of the transactions that are sent together, to save round trips. They have at most `txnBytesMax` in all.
- * A transaction that deletes is a round of its own, so that no key is deleted after a quota has rejected an earlier one.
- */
+/** The unwritten ones of the transactions that are sent together. They have at most `txnBytesMax` in all. */
 type Round = Transaction[]
 
 export class RevertWriter {
   readonly #session: Session
   readonly #writes: readonly KeyWrite[]
-  readonly #transactions: readonly Transaction[]
+  readonly #rounds: readonly Round[]
+  /** Sorted by key. */
+  readonly #pending: Set<KeyWrite>
   readonly #isLastChance: () => Promise<boolean>
   /** Shrinks until the member accepts the transactions. */
   #keysMax = txnKeysMax
@@ -48,12 +53,13 @@ export class RevertWriter {
   constructor(session: Session, writes: readonly KeyWrite[], isLastChance = async (): Promise<boolean> => false) {
     this.#session = session
     this.#writes = writes
-    this.#transactions = group(writes, txnKeysMax, sizeOf)
+    this.#pending = new Set(writes)
+    this.#rounds = group(writes, roundTransactionsMax * txnKeysMax, sizeOf).flatMap(groupPutsFirst)
     this.#isLastChance = isLastChance
   }
 
   get transactionCount(): number {
-    return this.#transactions.length
+    return this.#rounds.flat().length
   }
 
   /** Returns the header of the last transaction, if there was one. */
@@ -67,11 +73,17 @@ export class RevertWriter {
     const client = ownClient ?? (await session.client())
     using progress = showProgress({ label: 'reverting', unit: 'keys', total: this.#writes.length })
     const write = createBulkWriter(session, progress)
+    const writeRound = (round: Round): Promise<void> => write(() => this.#writeRound(client, round, progress))
     try {
-      await writeWithinQuotas(groupIntoRounds(this.#transactions), {
+      try {
+        for (const round of this.#rounds) await writeRound([...round])
+      } catch (error) {
+        if (!isQuotaExceeded(error)) throw error
+      }
+      await writeWithinQuotas(groupInKeyOrder([...this.#pending]), {
         changesOf: (round) => round.flat().map(toSizeChange),
         listQuotas: async () => (await client.call(QuotasService.methods.quotaList, {})).quotas,
-        write: (round) => write(() => this.#writeRound(client, round, progress)),
+        write: writeRound,
       })
       if (this.#problems.length > 0) throw new Error(this.#problems.slice(0, 5).join('; '))
     } catch (cause) {
@@ -83,7 +95,8 @@ export class RevertWriter {
 
   /** Removes what it has written from the round, so that a round that a quota has rejected can be sent again. */
   async #writeRound(client: Client, round: Round, progress: Progress): Promise<void> {
-    const concurrency = round.some(hasDelete) ? 1 : roundTransactionsMax
+    // A transaction with puts and deletes may have to be split, and its parts then keep their order.
+    const concurrency = new Set(round.flat().map(isDelete)).size > 1 ? 1 : roundTransactionsMax
     while (round.length > 0) {
       round.push(...round.splice(0).flatMap((each) => group(each, this.#keysMax, sizeOf)))
       const sent = round.splice(0, concurrency)
@@ -97,9 +110,13 @@ export class RevertWriter {
 
   /** Returns the transactions that must be sent in its place. */
   async #send(client: Client, writes: Transaction, progress: Progress): Promise<Transaction[]> {
+    const settle = (): [] => {
+      for (const write of writes) this.#pending.delete(write)
+      return []
+    }
     const giveUp = (problem: string): [] => {
       this.#problems.push(`the value of "${formatKeyOrValue(this.#session, writes[0]?.change.key ?? '')}" ${problem}`)
-      return []
+      return settle()
     }
     const request = { compare: writes.map(({ compare }) => compare), success: writes.map(({ op }) => op) }
     try {
@@ -108,7 +125,7 @@ export class RevertWriter {
         if ((header?.revision ?? 0) > (this.#header?.revision ?? 0)) this.#header = header
         this.#written += writes.length
         progress.add(writes.length)
-        return []
+        return settle()
       }
     } catch (cause) {
       if (exceedsRequestLimit(cause)) {
@@ -131,8 +148,8 @@ function sizeOf({ change }: KeyWrite): number {
   return 2 * change.key.length + change.afterBytes + writeOverheadBytes
 }
 
-function hasDelete(writes: Transaction): boolean {
-  return writes.some(({ change }) => change.action === ChangeAction.DELETE)
+function isDelete({ change }: KeyWrite): boolean {
+  return change.action === ChangeAction.DELETE
 }
 
 function toSizeChange({ change }: KeyWrite): SizeChange {
@@ -155,9 +172,20 @@ function group<T>(items: readonly T[], countMax: number, measure: (item: T) => n
   return groups
 }
 
-function groupIntoRounds(transactions: readonly Transaction[]): Round[] {
-  return group(transactions, roundTransactionsMax, (writes) =>
-    hasDelete(writes) ? txnBytesMax : writes.reduce((sum, write) => sum + sizeOf(write), 0),
+function groupIntoTransactions(writes: readonly KeyWrite[]): Transaction[] {
+  return group(writes, txnKeysMax, sizeOf)
+}
+
+/** Writes that fit one transaction stay atomic. */
+function groupPutsFirst(writes: readonly KeyWrite[]): Round[] {
+  if (writes.length <= txnKeysMax) return [[writes]]
+  return [writes.filter((write) => !isDelete(write)), writes.filter(isDelete)].map(groupIntoTransactions)
+}
+
+/** A transaction that deletes is a round of its own, so that it waits for the result of the earlier puts. */
+function groupInKeyOrder(writes: readonly KeyWrite[]): Round[] {
+  return group(groupIntoTransactions(writes), roundTransactionsMax, (each) =>
+    each.some(isDelete) ? txnBytesMax : each.reduce((sum, write) => sum + sizeOf(write), 0),
   )
 }
 
