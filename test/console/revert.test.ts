@@ -51,10 +51,16 @@ test('an import and an undo skip a leased key, unless the user includes it', {
     await tab.dialog.getByLabel('File').setInputFiles({ name, mimeType: 'application/json', buffer: content })
     if (prefix === '/included') await tab.dialog.getByLabel('Also import keys that had a lease').check()
     await tab.submit('Preview', { Prefix: prefix })
-    if (prefix === '/skipped') await tab.sees('This skips 1 key that had a lease')
+    if (prefix === '/skipped') await tab.sees(/This skips 1 key that had a lease.*To include such keys/)
     await tab.finish(prefix === '/included' ? 'Apply 2 changes' : 'Apply 1 change')
   }
   assert.deepEqual([await list('/skipped'), (await list('/included')).length], [['/skipped/app/plain'], 2])
+
+  await tab.go('keys//app/')
+  await tab.click('Restore')
+  await tab.submit('Preview', { Revision: '2' })
+  await tab.sees(/This skips 1 key with a live lease.*To include such keys/)
+  await tab.click('Close', tab.dialog)
 
   await tab.go('changes/')
   await tab.click('Undo', tab.row(/(?<!included.*)\/app\/lock/))

@@ -34,6 +34,7 @@ interface Plan {
 const resumeAdvice = 'To resume, repeat the same action. Keys that are already written stay as they are.'
 const compactedAdvice =
   'A second attempt cannot work. Restore the remaining keys from a backup, with keelsonctl revert --from-snapshot or archive revert.'
+const includeAdvice = 'To include such keys, start again, and select that option before the preview.'
 const tones = { CREATE: 'good', UPDATE: 'warn', DELETE: 'bad', SKIP: 'plain' } as const
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
@@ -148,12 +149,15 @@ function Preview({
           <p>
             This skips {formatQuantity(heldKeys, 'key')} with a live lease, such as a held lock or a running service's
             registration.
+            {includeLeased === undefined && ` ${includeAdvice}`}
           </p>
           {includeLeased && <Button onClick={includeLeased}>Include keys with a live lease</Button>}
         </Notice>
       )}
       {leasedKeys > 0 && (
-        <Notice>This skips {formatQuantity(leasedKeys, 'key')} that had a lease, and would never expire here.</Notice>
+        <Notice>
+          This skips {formatQuantity(leasedKeys, 'key')} that had a lease, and would never expire here. {includeAdvice}
+        </Notice>
       )}
       <Changes changes={changes} unchanged={previews.reduce((sum, one) => sum + int64ToNumber(one.unchanged), 0)} />
     </>
