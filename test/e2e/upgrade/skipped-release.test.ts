@@ -37,6 +37,7 @@ for (const version of ['0.7.0', '0.3.0']) {
     upgraded.program = undefined
     const { lines } = upgraded.spawn([`--listen-metrics-urls=${probes}`])
     for (const voter of others) await waitUntilNamed(upgraded, voter)
+    await upgraded.running.waitForLine(({ msg }) => msg === 'now serving peer')
     await (await cluster.leader(others)).client.put('key', 'value')
     const statuses = await Promise.all(
       ['livez', 'readyz'].map(async (path) => (await fetch(`${probes}/${path}`)).status),
@@ -117,7 +118,7 @@ test('a pod that waits tells the controller why, as a running member', { skip },
   const client = new PeerClient({ clock: realClock })
   t.after(() => client.close())
   const lifecycle = new LifecycleClient({ client, signing: { secret: undefined, wallMs: Date.now }, timeoutMs: 30_000 })
-  const { phase, reason, memberId, leader } = await lifecycle.status(pod.peerUrl)
+  const { phase, reason, memberId, leader } = await eventually('the pod listens', () => lifecycle.status(pod.peerUrl))
   assert.deepEqual({ phase, memberId, leader }, { phase: SlotPhase.RUNNING, memberId: pod.id, leader: 0n })
   assert.match(reason, /^member m2 \(\w+\) runs Keelson 0\.7 or older/)
 })
