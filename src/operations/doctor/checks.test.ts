@@ -50,8 +50,8 @@ const certificate = (days: number) => ({
   validToMs: nowMs + days * dayMs,
   trouble: '',
 })
-const hash = (memberId: bigint, value: number, compactRevision = 5) => {
-  return { memberId, hash: value, revision: 9, compactRevision }
+const hash = (memberId: bigint, value: number, compactRevision = 5, isEmpty = false) => {
+  return { memberId, hash: value, revision: 9, compactRevision, isEmpty }
 }
 
 /** `says` lists the findings that are not `ok`, as `severity check member`. */
@@ -344,6 +344,16 @@ process_start_time_seconds ${nowMs / 1000 - hours * 3600}`
     name: 'hashes with different compact revisions are not compared',
     evidence: evidenceOf(three, { hashes: [hash(1n, 7), hash(2n, 8, 6)] }),
     says: ['note hash'],
+  },
+  {
+    name: 'the hashes of an emptied store may differ during a compaction',
+    evidence: evidenceOf(three, { hashes: [hash(1n, 7, 5, true), hash(2n, 8, 5, true)] }),
+    says: ['note hash'],
+  },
+  {
+    name: 'an empty member differs from one that has keys',
+    evidence: evidenceOf(three, { hashes: [hash(1n, 7), hash(2n, 7), hash(3n, 8, 5, true)] }),
+    says: ['critical hash'],
   },
   {
     name: 'the hashes of some members do not vouch for the others',

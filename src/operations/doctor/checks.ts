@@ -458,11 +458,12 @@ function hashes({ view: { members }, hashes: found }: Evidence): readonly Findin
   if (found === undefined || found.length === 0) return []
   const at = `at revision ${found[0]?.revision}`
   const compacted = new Set(found.map(({ compactRevision }) => compactRevision))
-  if (compacted.size > 1) {
+  const groups = groupMembersByHash(found)
+  // A store whose last keys were deleted has another hash once it has applied a compaction at that revision.
+  if (compacted.size > 1 || (groups.size > 1 && found.every(({ isEmpty }) => isEmpty))) {
     const finding = `a compaction is in progress, so the members' hashes ${at} cannot be compared`
     return [clusterFinding(check, 'note', finding, 'run the check again shortly')]
   }
-  const groups = groupMembersByHash(found)
   if (groups.size === 1 && found.length < members.length) {
     const finding = `only ${found.length} of ${members.length} members could be hashed from here, and no difference was found ${at}`
     return [clusterFinding(check, 'note', finding, 'give --endpoints an address for each member')]

@@ -18,6 +18,8 @@ export interface MemberHash {
   readonly hash: number
   readonly revision: number
   readonly compactRevision: number
+  /** True if the member has no key at that revision. */
+  readonly isEmpty: boolean
 }
 
 export interface ReplicaEvidence {

@@ -59,8 +59,16 @@ export async function gatherHashes(
   const revision = Math.min(...reachable.map(({ status }) => status?.header?.revision ?? 0))
   return Promise.all(
     reachable.map(async ({ member, endpoint }) => {
+      const { count } = await client.kv.get('', {
+        prefix: true,
+        countOnly: true,
+        serializable: true,
+        revision,
+        endpoint,
+        timeoutMs,
+      })
       const { hash, compactRevision } = await client.maintenance.hashKv(revision, { endpoint, timeoutMs })
-      return { memberId: member.id, hash, revision, compactRevision }
+      return { memberId: member.id, hash, revision, compactRevision, isEmpty: count === 0 }
     }),
   )
 }
