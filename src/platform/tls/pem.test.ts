@@ -119,6 +119,13 @@ test('a file with a block in another encoding is rejected, and never read in par
   }
 })
 
+test('a file with invalid bytes in a block is rejected, and never read in part', () => {
+  // An editor has indented a line with a no-break space, and saved the file as Latin-1.
+  const file = Buffer.from(one.cert + two.cert.replace('\n', '\n\xa0'), 'latin1')
+  assert.match(pemProblem(file, 'certificate') ?? '', /^has invalid bytes in the block at line \d+/)
+  assert.throws(() => normalizePem(file), /invalid bytes/)
+})
+
 test('a certificate that is commented out is not trusted', () => {
   const file = Buffer.from(one.cert.replace(/.+/g, '# $&'))
   for (const pem of [file, normalizePem(file)]) assert.ok(new TrustStore(pem).isEmpty)

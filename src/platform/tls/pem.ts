@@ -20,7 +20,7 @@ const marker = /-----(BEGIN|END) ([^\r\n-]+)-----/g
 const encryptionHeader = 'Proc-Type: 4,ENCRYPTED'
 /** The start of a block, or of DER in base64 or hex. */
 const contentStart = /-----BEGIN|M[A-Za-z0-9+/]{39}|30[\da-f]{70}/g
-export const mixedEncodings =
+const mixedEncodings =
   'is wholly or partly in UTF-16 without a leading byte order mark, or mixes encodings: save all of it as UTF-8'
 
 const textOf = (file: Buffer | string): string => (typeof file === 'string' ? file : decodeKeyFile(file))
@@ -29,19 +29,29 @@ const textOf = (file: Buffer | string): string => (typeof file === 'string' ? fi
  * True if the text lacks a block that the bytes have. PowerShell's `>>`, for example, appends UTF-16 to a file in UTF-8, and the appended
  * CA or revocation list would then be skipped like a comment.
  */
-export function hasHiddenBlock(file: Buffer | string): boolean {
+function hasHiddenBlock(file: Buffer | string): boolean {
   const count = (text: string): number => text.match(contentStart)?.length ?? 0
   return count(file.toString('latin1').replaceAll('\0', '')) > count(textOf(file))
+}
+
+/** Describes why a block of the file cannot be decoded, as a phrase to follow the file's name. Only a comment may have invalid bytes. */
+export function encodingProblem(file: Buffer | string): string | undefined {
+  if (hasHiddenBlock(file)) return mixedEncodings
+  const hasInvalidBytes = (text: string): boolean => text.includes('\ufffd')
+  const parts = hasInvalidBytes(textOf(file)) ? splitBlocks(textOf(file)) : []
+  const block = parts.find(({ label, bytes, text }) => label !== undefined && !bytes && hasInvalidBytes(text))
+  return block && `has invalid bytes in the block at line ${block.line}: remove them, or convert the file to UTF-8`
 }
 
 /**
  * Splits a file into its blocks and the text around them, and drops nothing: each caller decides what that text means. The first and
  * the last part are text. A block that lacks a marker, or is commented out, is text too.
  *
- * @throws EncodingError if a block is in another encoding than the file
+ * @throws EncodingError if a block has invalid bytes, or is in another encoding than the file
  */
 export function readPem(file: Buffer | string): PemPart[] {
-  if (hasHiddenBlock(file)) throw new EncodingError(`the file ${mixedEncodings}`)
+  const problem = encodingProblem(file)
+  if (problem !== undefined) throw new EncodingError(`the file ${problem}`)
   return splitBlocks(textOf(file))
 }
 
@@ -110,7 +120,8 @@ export function normalizePem(file: Buffer): Buffer {
  * file is valid.
  */
 export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
-  if (hasHiddenBlock(file)) return mixedEncodings
+  const problem = encodingProblem(file)
+  if (problem !== undefined) return problem
   const parts = splitBlocks(textOf(file))
   const labels = parts.flatMap(({ label }) => label ?? [])
   const isEncrypted =

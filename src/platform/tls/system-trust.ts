@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { decodeKeyFile, EncodingError } from '../../base/decode-text.ts'
 import { errorCode, isResourceShortage } from '../io/files.ts'
-import { hasHiddenBlock, mixedEncodings } from './pem.ts'
+import { encodingProblem } from './pem.ts'
 import { TrustStore } from './trust-store.ts'
 
 export interface SystemLocations {
@@ -53,7 +53,7 @@ export function readSystemTrust(locations: SystemLocations, env: NodeJS.ProcessE
   const listed = directories
     .flatMap(listFiles)
     .flatMap(readFile)
-    .filter((file) => !hasHiddenBlock(file))
+    .filter((file) => encodingProblem(file) === undefined)
   const found = [bundle, ...listed.map(decodeKeyFile)].join('\n')
   const isConfigured = Boolean(SSL_CERT_FILE || SSL_CERT_DIR) || found.includes('CERTIFICATE-----')
   const extra = [NODE_EXTRA_CA_CERTS, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH].flatMap((path) => (path ? readText(path) : []))
@@ -70,7 +70,8 @@ function listFiles(directory: string): string[] {
 
 function readText(path: string): string[] {
   const files = readFile(path)
-  if (files.some(hasHiddenBlock)) throw new EncodingError(`the CA file ${path} ${mixedEncodings}`)
+  const [problem] = files.map(encodingProblem)
+  if (problem !== undefined) throw new EncodingError(`the CA file ${path} ${problem}`)
   return files.map(decodeKeyFile)
 }
 
