@@ -111,6 +111,11 @@ test('a key that is repeated up to the limit has its last value, and one warning
   assert.deepEqual(read(lines(10_000, (i) => `name: m${i}`)), { values: { name: 'm9999' }, log })
 })
 
+test('valid escapes, and backslashes outside double quotes, are read', () => {
+  assert.equal(read(String.raw`name: "\\q\x41\u00fc\U0001F600\""`).values['name'], '\\qAü😀"')
+  assert.equal(read('name: |-\n  "\\q"').values['name'], '"\\q"')
+})
+
 const tooLarge =
   /cannot read config file .*: Line \d+, column \d+: .* limit of 10,000 fields and list items. Check that/
 const unbounded: Record<string, readonly [text: string, error: RegExp]> = {
@@ -121,6 +126,7 @@ const unbounded: Record<string, readonly [text: string, error: RegExp]> = {
     `a0: &a0 {x: y}\n${lines(40, (i) => `a${i + 1}: &a${i + 1} {<<: [*a${i}, *a${i}]}`)}`,
     tooLarge,
   ],
+  'a string of invalid escapes': [`a: "${'\\q'.repeat(1e6)}"`, /Line 1, column 5: invalid escape sequence/],
   'an alias that contains itself': ['a: &a {b: *a}', /nested more than 200 levels deep/],
   'deep lists': [`a:\n${'- '.repeat(9000)}b`, /cannot read config file/],
   'UTF-16 without a byte order mark': [
