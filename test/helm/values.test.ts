@@ -157,6 +157,7 @@ test('a flag for certificate authentication without TLS fails the render instead
     render('default', 'tls.peer.mode=off', 'extraFlags.peer-client-cert-auth=true'),
     /tls\.peer\.mode/,
   )
+  await assert.rejects(render('default', 'extraFlags.trusted-ca-file=/ca.crt'), /--trusted-ca-file is set/)
   await render('default', 'extraFlags.client-cert-auth=false')
 })
 

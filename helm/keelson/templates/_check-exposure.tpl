@@ -1,8 +1,14 @@
 {{/* Rejects, before a pod is replaced, the settings with which a member would exit rather than admit anonymous clients. */}}
 {{- define "keelson.checkExposure" -}}
-{{- range $side, $flag := dict "client" "client-cert-auth" "peer" "peer-client-cert-auth" -}}
-{{- $urls := get (include "keelson.flags" $ | fromJson) (printf "listen-%s-urls" $side) -}}
-{{- if and (include "keelson.isFlagOn" (dict "root" $ "flag" $flag)) (not (contains "https://" $urls)) -}}
+{{- $flags := include "keelson.flags" . | fromJson -}}
+{{- range $flag, $side := dict "client-cert-auth" "client" "trusted-ca-file" "client" "peer-client-cert-auth" "peer" -}}
+{{- $urls := get $flags (printf "listen-%s-urls" $side) -}}
+{{- $isSet := include "keelson.isFlagOn" (dict "root" $ "flag" $flag) -}}
+{{- if eq $flag "trusted-ca-file" -}}
+{{- $isSet = include "keelson.flagValue" (dict "root" $ "flag" $flag) -}}
+{{- $urls = print $urls (get $flags "listen-metrics-urls") (get $flags "advertise-client-urls") -}}
+{{- end -}}
+{{- if and $isSet (not (contains "https://" $urls)) -}}
 {{- fail (printf "--%s is set in extraFlags or a variable, but has no effect without TLS. To require certificates, set tls.%s.mode=auto%s instead. To keep serving without certificates, remove the setting" $flag $side (eq $side "client" | ternary " and tls.client.requireCertificate=true" "")) -}}
 {{- end -}}
 {{- end -}}

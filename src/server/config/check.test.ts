@@ -193,6 +193,13 @@ test('certificate authentication is rejected on a port that has no TLS and is re
     /remove --peer-client-cert-auth$/,
   )
   assert.equal(problemOf('--peer-client-cert-auth'), '')
+
+  const withCa = [...listen('http://10.0.0.1:2379'), ...files, '--trusted-ca-file=ca']
+  assert.match(problemOf(...withCa), /--trusted-ca-file has no effect.*remove --trusted-ca-file$/)
+  assert.match(problemOf(...withCa, '--client-cert-auth'), /remove --client-cert-auth and --trusted-ca-file$/)
+  for (const flag of ['--listen-metrics-urls', '--advertise-client-urls'])
+    assert.equal(problemOf(...withCa, `${flag}=https://10.0.0.1:2381`), '')
+  assert.equal(problemOf('--peer-trusted-ca-file=ca', ...peers('http://10.0.0.1:2380')), '')
 })
 
 const warned: [argv: string[], want: RegExp][] = [

@@ -30,18 +30,26 @@ export function anonymousClientUrls(values: Values): Url[] {
  * @throws ConfigError
  */
 export function rejectIgnoredCertificateAuth(values: Values): void {
+  // A CA file alone requires certificates too. It is no such request where it has another use: for the metrics, for the client ports of
+  // members behind a TLS proxy, and, in the peers' case, for outgoing connections.
+  const asksByCa =
+    values['trusted-ca-file'] !== '' && !hasTls([...values['listen-metrics-urls'], ...values['advertise-client-urls']])
   const sides = [
-    { side: 'client', prefix: '', urls: clientListenUrls(values) },
-    { side: 'peer', prefix: 'peer-', urls: values['listen-peer-urls'] },
+    { side: 'client', prefix: '', urls: clientListenUrls(values), others: asksByCa ? ['--trusted-ca-file'] : [] },
+    { side: 'peer', prefix: 'peer-', urls: values['listen-peer-urls'], others: [] },
   ] as const
-  for (const { side, prefix, urls } of sides) {
-    const flag = `${prefix}client-cert-auth` as const
+  for (const { side, prefix, urls, others } of sides) {
+    const ignored = [...(values[`${prefix}client-cert-auth`] ? [`--${prefix}client-cert-auth`] : []), ...others]
     const open = urls.filter(isBeyondLoopback)
-    if (!values[flag] || open.length === 0 || urls.some(({ scheme }) => isSecureScheme(scheme))) continue
+    if (ignored.length === 0 || open.length === 0 || hasTls(urls)) continue
     throw invalidConfigError(
-      `--${flag} has no effect, because no ${side} URL uses TLS: anyone can connect to ${formatUrlList(open)}. Nothing was changed. ` +
+      `${ignored[0]} has no effect, because no ${side} URL uses TLS: anyone can connect to ${formatUrlList(open)}. Nothing was changed. ` +
         `To require certificates, use https:// ${side} URLs with --${prefix}cert-file, --${prefix}key-file and --${prefix}trusted-ca-file: ` +
-        `see docs/guides/security.md#a-cluster-that-already-runs. To keep serving without certificates, remove --${flag}`,
+        `see docs/guides/security.md#a-cluster-that-already-runs. To keep serving without certificates, remove ${ignored.join(' and ')}`,
     )
   }
+}
+
+function hasTls(urls: readonly Url[]): boolean {
+  return urls.some(({ scheme }) => isSecureScheme(scheme))
 }
