@@ -55,6 +55,12 @@ test('a CA for a connection without TLS, and a console that is not read-only, ar
     assert.ok(error.includes(`${path} would be ignored`), error)
 })
 
+test('a lifecycle secret that would leave the peer port open is rejected', { skip }, async () => {
+  const set = 'lifecycle.existingSecret=mine,tls.peer.mode=off'
+  await assert.rejects(render(set, 'controller.enabled=false'), /lifecycle.existingSecret would be ignored/)
+  assert.match(await render(set), /--lifecycle-secret-file/)
+})
+
 test('plain snapshots beside an encrypted archive need an explicit empty list', { skip }, async (t) => {
   const set = 'backup.enabled=true,backup.archive.enabled=true,backup.archive.recipients={age1a}'
   await assert.rejects(render(set), /set backup.recipients too, or .*backup.recipients=\[\]/)

@@ -30,6 +30,8 @@ clients. Instead, each switch has the default '', so that an explicit `false`, `
     "so" "the peers get the controller's certificates: set tls.peer.mode=secret, or tls.peer.mode=auto to keep those")
   (dict "met" (or $tls.peer.mode $tls.client.mode) "paths" "tls.certManager.issuerRef"
     "so" "cert-manager issues no certificate: set tls.peer.mode or tls.client.mode to certManager, or tls.peer.mode=auto to keep the controller's certificates")
+  (dict "met" (or $values.controller.enabled (ne (toString $tls.peer.mode) "off")) "paths" "lifecycle.existingSecret"
+    "so" "anyone who reaches the peer port controls the cluster: set tls.peer.mode to certManager or secret, or remove lifecycle.existingSecret to keep that port open")
   (dict "met" (or $choseAuth (not $hasUsers)) "paths" "auth.users" "so" $useAuth)
   (dict "met" (or $choseAuth (not $declared.roles)) "paths" "auth.roles" "so" $useAuth)
   (dict "met" (or $backup.target (not $backsUp)) "paths" "backup.s3.bucket backup.s3.prefix" "so" $useS3)
