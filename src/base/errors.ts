@@ -236,7 +236,7 @@ export const errorTable = {
   },
   AnonymousOnReplica: {
     code: Code.PermissionDenied,
-    text: 'keelson: this replica uses a certificate at its source, so it admits no anonymous client beyond loopback: present a certificate (--client-cert-auth), or start its members with --follow-allow-anonymous',
+    text: 'keelson: this replica uses a certificate at its source, so it admits no anonymous client beyond loopback: start its members with TLS and --client-cert-auth and present a certificate, or start them with --follow-allow-anonymous',
   },
   QuotaChangeOnReplica: {
     code: Code.FailedPrecondition,
