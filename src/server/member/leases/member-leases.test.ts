@@ -20,7 +20,7 @@ function setUp({ lastEmptyEntryTerm = 2, commit = 4, earlyCommitIndex = 0, regio
   const leases = new Leases(new RowCounter())
   for (const id of [7n, 8n]) leases.grant({ id, ttlSeconds: 600 })
   const store = { waitForLeaseAttachments: async () => undefined }
-  const machine = { leases, store, appliedIndex: 4, lastEmptyEntryTerm }
+  const machine = { leases, store, alarms: { isSuperseded: false }, appliedIndex: 4, lastEmptyEntryTerm }
   const confirmLeader: MemberLeasesOptions['confirmLeader'] = async (options) => {
     if (options?.quorumOnly === true) return
     if (isStalled) await new Promise(() => undefined)
