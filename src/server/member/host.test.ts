@@ -61,7 +61,10 @@ class Group implements AsyncDisposable {
         isRemoved: () => false,
         members: () => [],
         versions: () => ({}),
-        rpc: {},
+        // A starting member waits while a voter lacks this call.
+        rpc: {
+          fitSettings: () => ({ isEnabled: false, quotaBytes: 0, heapBytes: 0, processBytes: 0, valueCacheBytes: 0 }),
+        },
       },
     })
   }
