@@ -360,7 +360,8 @@ function effective(values: Values, initialCluster: readonly InitialMember[]): Co
     const kind = flags[name].kind as FlagKind<unknown>
     if (kind.typeName === 'urls') fields[name] = (value as readonly Url[]).map(({ text }) => text)
     else if (typeof value === 'string') fields[name] = redactSetting(name, value)
-    else if (Array.isArray(value)) fields[name] = value.map(redactValue)
+    else if (Array.isArray(value))
+      fields[name] = value.map((item: unknown) => (typeof item === 'string' ? redactValue(item) : item))
     else fields[name] = kind.typeName === 'duration' ? kind.show(value) : value
   }
   return {

@@ -25,6 +25,12 @@ test('no flag or variable shows the login of a URL', () => {
   }
 })
 
+test('a list of rules, which holds no text to hide, is logged as it is', () => {
+  const result = parseCommandLine(['--leader-priority-rules=name:m1=2'], {}, () => '')
+  assert.ok(result.kind === 'run')
+  assert.match(JSON.stringify(result.config.effective['leader-priority-rules']), /m1/)
+})
+
 test('a password in an address is hidden whatever its characters', () => {
   for (const password of ['hunter,hunter', 'hunter hunter', 'hunter/@"hunter', '1,hunter', 'hunter?a=hunter']) {
     for (const url of [`http://ann:${password}@h:1`, `ann:${password}@h:1`, `http://a:1,tcp://ann:${password}@h`]) {
