@@ -30,12 +30,13 @@ export const realProcesses: Processes = {
 }
 
 /** The children of a process, their children and so on, each after its parent. Empty on a system without /proc. */
-export function listDescendants(pid: number): number[] {
+export function listDescendants(pid: number): ProcessIdentity[] {
   const pids = (existsSync('/proc') ? readdirSync('/proc') : []).map(Number).filter(Number.isInteger)
-  const parents = pids.filter(isReadable).map((each) => [each, readStat(each)?.parent] as const)
+  const stats = new Map(pids.filter(isReadable).map((each) => [each, readStat(each)]))
   const found = new Set([pid])
-  for (const ancestor of found) for (const [each, parent] of parents) if (parent === ancestor) found.add(each)
-  return [...found].slice(1)
+  for (const ancestor of found) for (const [each, stat] of stats) if (stat?.parent === ancestor) found.add(each)
+  const { boot } = realProcesses.self
+  return [...found].slice(1).map((each) => ({ pid: each, startTicks: stats.get(each)?.startTicks ?? 0, boot }))
 }
 
 /** Mounted with `hidepid`, /proc lists the processes of other users, but denies access to them. */

@@ -6,7 +6,7 @@ import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, integer } from '../../platform/command-line/flags.ts'
 import { whenAborted } from '../../platform/io/clock.ts'
-import { startProgram, terminateTree } from './shared/child.ts'
+import { startProgram, terminateInOrder, terminateTree } from './shared/child.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
@@ -76,13 +76,18 @@ async function runLocked(
 ): Promise<number> {
   const environment = { ...session.environment, ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(revision) }
   const { child, ended } = await startProgram(program, args, environment)
+  const reportDenied = (pids: readonly number[]): void => {
+    if (pids.length > 0) session.printStderr(`not permitted to signal these of its processes: ${pids.join(', ')}`)
+  }
   // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
-  void whenAborted(interrupt.signal).then(() => interrupt.receivedSignal === 'SIGTERM' && child.kill('SIGTERM'))
+  void whenAborted(interrupt.signal).then(async () => {
+    if (interrupt.receivedSignal === 'SIGTERM') reportDenied(await terminateInOrder(child, ended))
+  })
   const isLost = await Promise.race([ended.then(() => false), whenAborted(lost).then(() => true)])
   if (!isLost) return ended
   const outcome = isKeptRunning ? 'another client may now hold it' : 'sending it SIGTERM'
   const denied = isKeptRunning ? [] : terminateTree(child)
   session.printStderr(`the lock is lost while ${program} is still running: ${outcome}`)
-  if (denied.length > 0) session.printStderr(`not permitted to signal these of its processes: ${denied.join(', ')}`)
+  reportDenied(denied)
   return ended
 }

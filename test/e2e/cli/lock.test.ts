@@ -45,6 +45,7 @@ async function runScript(t: TestContext, { endpoints }: TestCluster, ...flags: s
   return {
     key,
     stderr: () => stderr,
+    terminate: () => child.kill('SIGTERM'),
     finish: () => process.kill(Number(pid), 'SIGUSR1'),
     ended: () => withDeadline('the command and its script exit', closed),
   }
@@ -67,6 +68,13 @@ for (const [name, lose] of Object.entries({
       /sending it SIGTERM\nError: the lock was lost before sh had finished \(exit status 255\): the key .* was deleted/,
     )
   })
+
+test("SIGTERM for the command also stops a script's current command, which would run on without the lock", async (t) => {
+  const run = await runScript(t, single)
+  run.terminate()
+  const { status, stdout } = await run.ended()
+  assert.deepEqual([status, stdout], [255, ''])
+})
 
 test('with --keep-running, the script finishes without its lock', async (t) => {
   const run = await runScript(t, single, '--keep-running')

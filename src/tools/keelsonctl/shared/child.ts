@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { errorCode } from '../../../platform/io/files.ts'
-import { listDescendants } from '../../../platform/io/processes.ts'
+import { listDescendants, realProcesses } from '../../../platform/io/processes.ts'
 
 /** The exit code for a process killed by a signal. Go's `ExitStatus` returns -1, which a shell sees as 255. */
 const signalled = 255
@@ -36,8 +36,24 @@ export async function startProgram(
 export function terminateTree({ pid, exitCode, signalCode }: ChildProcess): number[] {
   // The PID of a program that has exited may belong to another process.
   if (pid === undefined || exitCode !== null || signalCode !== null) return []
+  return terminate([pid, ...listDescendants(pid).map((each) => each.pid)])
+}
+
+/**
+ * Sends SIGTERM to the program alone, which may stop its processes in an order of its own. The processes that outlive it, such as the
+ * current command of a shell script, get the signal once it has exited.
+ * @returns the processes that this user may not signal
+ */
+export async function terminateInOrder(child: ChildProcess, ended: Promise<unknown>): Promise<number[]> {
+  const descendants = child.pid === undefined ? [] : listDescendants(child.pid)
+  if (!child.kill('SIGTERM')) return []
+  await ended
+  return terminate(descendants.filter(realProcesses.isAlive).map((each) => each.pid))
+}
+
+function terminate(pids: readonly number[]): number[] {
   const denied: number[] = []
-  for (const each of [pid, ...listDescendants(pid)]) {
+  for (const each of pids) {
     try {
       process.kill(each, 'SIGTERM')
     } catch (error) {
