@@ -7,7 +7,7 @@ import { SlotPhase } from '../../../src/generated/keelson/lifecycle.ts'
 import { realClock } from '../../../src/platform/io/clock.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, pollUntil } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import type { LogLine } from '../../support/keelson-process.ts'
@@ -92,6 +92,23 @@ test('a member does not join a cluster of 0.7, and a standby copies that cluster
   await using replica = await startReplica([voter.endpoint])
   assert.equal(String(await replica.member(0).client.get('key')), 'value')
   assert.equal((await voter.client.call(methods.memberList, {})).members.length, 1)
+})
+
+test('a voter of 0.7 does not count a waiting member for the quorum after a removal', { skip }, async () => {
+  await using cluster = await startCluster({ program: old })
+  const leader = await cluster.leader()
+  const [waiting = assert.fail(), other = assert.fail()] = await cluster.followers()
+  await waiting.stop()
+  waiting.program = undefined
+  waiting.spawn()
+  await waitUntilNamed(waiting, leader)
+  await waiting.running.waitForLine(({ msg }) => msg === 'now serving peer')
+  const isUncounted = (line: LogLine): boolean => line.msg === 'a connected member does not count for the quorum'
+  await pollUntil('the leader has asked the waiting member', async () => {
+    await assert.rejects(leader.client.call(methods.memberRemove, { id: other.id }))
+    return leader.running.lines.some(isUncounted)
+  })
+  await leader.client.put('key', 'value')
 })
 
 test('a stray voter of 0.7 does not keep an upgraded cluster from restarting', {

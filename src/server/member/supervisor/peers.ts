@@ -385,6 +385,7 @@ export class Peers implements PeerLink {
         member,
         peers: this,
         isSendingTo: (id) => this.#sending.has(id),
+        waitsForOldVoter: () => this.oldVoters.reason !== undefined,
         logger: this.#options.logger,
       }),
       memberList: async ({ linearizable }) => {
