@@ -128,8 +128,8 @@ const administration = {
   InvalidDowngradeTargetVersion: ['No', 'The target is not one minor version below the cluster version', downgrade],
   ClusterVersionUnavailable: ['No', 'The members have not agreed on a version yet', 'Start all members'],
   DowngradeInProcess: ['No', 'A downgrade is enabled already', downgrade],
-  DowngradeWithQuotas: ['No', 'The cluster has quotas', 'Remove them'],
-  DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', 'After a completed move, run `keelsonctl replica forget`. Do not promote a standby for this: [rebuild it](../runbooks.md#replica-diverged) with the earlier release'],
+  DowngradeWithQuotas: ['No', 'The cluster has quotas', downgrade],
+  DowngradeWithRemote: ['No', 'The cluster follows, feeds or fences another', downgrade],
 } as const
 
 // biome-ignore format: one row for each error

@@ -33,8 +33,8 @@ const unaryMethod = methodRule('KvService.methods.range')
 const streamingMethod = methodRule('KvService.methods.rangeStream')
 
 export class Client extends Namespace implements AsyncDisposable {
-  // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because release 0.1
-  // declared them on `Client` itself, and its type declaration must keep every member.
+  // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because the type
+  // declaration of 0.8 has them on `Client` itself.
   declare readonly kv: Namespace['kv']
   declare readonly leases: Namespace['leases']
   readonly cluster: Cluster

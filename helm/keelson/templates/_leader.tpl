@@ -1,6 +1,5 @@
 {{/*
-The variables that place the leader, as a JSON object of their sources by name. They are not flags, because an earlier release ignores an
-unknown variable but rejects an unknown flag. A member rejects a setting that is given twice, so the user's own flag or variable wins.
+The variables that place the leader, as a JSON object of their sources by name. A member rejects a setting that is given twice, so the user's own flag or variable wins.
 */}}
 {{- define "keelson.leaderEnv" -}}
 {{- $settings := dict -}}

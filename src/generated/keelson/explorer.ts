@@ -2087,7 +2087,7 @@ export interface KeyRevision {
   readonly deleted: boolean
   /** The approximate time when this member applied the revision, in Unix milliseconds, or 0 if unknown. */
   readonly timeMs: number
-  /** How much earlier than `time_ms` it may have been. Releases up to 0.6 leave it 0. */
+  /** How much earlier than `time_ms` it may have been. */
   readonly timeErrorMs: number
 }
 
@@ -2477,7 +2477,7 @@ export interface ChangesRequest {
   readonly deletesOnly: boolean
   /** End the period at about this time, in Unix milliseconds. `seconds` counts back from it. If 0, the period ends now. */
   readonly untilMs: number
-  /** Leave out the keys under these prefixes, of which there can be 16. Members up to release 0.6 ignore them. */
+  /** Leave out the keys under these prefixes, of which there can be 16. */
   readonly excludedPrefixes: readonly string[]
 }
 
@@ -2793,7 +2793,7 @@ export interface ChangedRevision {
   readonly revision: number
   /** The approximate time when this member applied the revision, in Unix milliseconds, or 0 if unknown. */
   readonly timeMs: number
-  /** How much earlier than `time_ms` it may have been. Releases up to 0.6 leave it 0. */
+  /** How much earlier than `time_ms` it may have been. */
   readonly timeErrorMs: number
   /** The first ten changed keys, and the number of all of them. */
   readonly keys: readonly ChangedKey[]
@@ -3254,7 +3254,7 @@ export interface LockClaim {
   readonly value: Buffer
   /** The approximate time of `create_revision` in Unix milliseconds, or 0 if unknown. */
   readonly timeMs: number
-  /** How much earlier than `time_ms` it may have been. Releases up to 0.6 leave it 0. */
+  /** How much earlier than `time_ms` it may have been. */
   readonly timeErrorMs: number
 }
 
@@ -3444,7 +3444,7 @@ export interface LockQueue {
   readonly acquiredRevision: number
   /** The approximate time of that revision in Unix milliseconds, or 0 if unknown. */
   readonly acquiredMs: number
-  /** How much earlier than `acquired_ms` it may have been. Releases up to 0.6 leave it 0. */
+  /** How much earlier than `acquired_ms` it may have been. */
   readonly acquiredErrorMs: number
 }
 

@@ -2106,9 +2106,9 @@ export function fromJsonClusterVersionSetRequest(json: unknown, depth = 0): Clus
 export interface ClusterMemberAttrSetRequest {
   readonly memberId: bigint
   readonly memberAttributes: MemberAttributes | undefined
-  /** Releases before 0.6 ignore it. */
+  /** Absent in stored entries from before 0.6. */
   readonly originAnnouncement: OriginAnnouncement | undefined
-  /** Releases before 0.7 ignore it. */
+  /** Absent in stored entries from before 0.7. */
   readonly directoryAnnouncement: DirectoryAnnouncement | undefined
 }
 

@@ -16,7 +16,7 @@ import { ledgerRolePrefix } from './declaration.ts'
 import type { AccessCommand, AccessState } from './state.ts'
 
 export type ObjectKind = 'user' | 'role' | 'quota'
-/** Release 0.5 reads only the entries of created objects. A grant's name is `USER/ROLE`, both percent-encoded. */
+/** A grant's name is `USER/ROLE`, both percent-encoded. */
 type EntryKind = ObjectKind | `adopted-${ObjectKind}` | 'grant'
 
 export class Ledger {

@@ -29,7 +29,7 @@ export async function readStatus(client: Client, signal: AbortSignal): Promise<S
   return { clusterId: hexId(header.clusterId), memberId: header.memberId, revision: header.revision }
 }
 
-/** Identifies the cluster at the endpoints. etcd and releases before 0.6 report no origin. */
+/** Identifies the cluster at the endpoints. etcd reports no origin. */
 export async function readWriter(client: Client, signal?: AbortSignal): Promise<Writer> {
   const { header, origin, raftAppliedIndex } = await client.call(
     MaintenanceService.methods.status,

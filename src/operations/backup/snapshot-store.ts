@@ -267,7 +267,7 @@ function newPartName(name: string): string {
   return `${name}.${randomBytes(6).toString('hex')}.part`
 }
 
-/** Returns the name that a partial file gets when it is complete. Releases up to 0.6 add only `.part`. */
+/** Returns the name that a partial file gets when it is complete. Stored files of releases up to 0.6 end only in `.part`. */
 export function parsePartName(name: string): string | undefined {
   return /^(.+?)(?:\.[\da-f]{12})?\.part$/.exec(name)?.[1]
 }

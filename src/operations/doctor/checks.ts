@@ -126,8 +126,8 @@ function leader({ view }: Evidence): readonly Finding[] {
 }
 
 /**
- * In its first hour, a member also sees the election at its start, and a rolling restart of the other members. etcd and
- * releases up to 0.6 report only a total, whose average hides the recent changes of an old member.
+ * In its first hour, a member also sees the election at its start, and a rolling restart of the other members. etcd
+ * reports only a total, whose average hides the recent changes of an old member.
  */
 function findFrequentChanges(view: MemberView, members: number): { perHour: number; text: string } | undefined {
   const hours = hoursUp(view) ?? 0
@@ -162,7 +162,7 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
 const noMajorityAdvice =
   'do not replace any member yet: run keelsonctl snapshot save on each (with --endpoints or --pod), and see docs/runbooks.md#members-have-different-data'
 
-/** False for etcd. Releases up to 0.7 do not report `--auto-disarm-nospace`, so its default is assumed. */
+/** False for etcd. Without metrics, the default of `--auto-disarm-nospace` is assumed. */
 function clearsNoSpace(view: MemberView | undefined): boolean {
   if (view === undefined || (readRelease(view) === undefined && view.status?.origin === undefined)) return false
   return view.metrics?.sum(checkedMetrics.autoDisarm) !== 0

@@ -16,7 +16,7 @@ interface Responding {
 function isSameCluster(one: StatusResponse, other: StatusResponse): boolean {
   if (one.header?.clusterId !== other.header?.clusterId) return false
   if (one.origin === undefined || other.origin === undefined || one.origin.id === other.origin.id) return true
-  // During an upgrade from release 0.5, the members of one cluster can briefly adopt different origins.
+  // For stored data: at their first start on data from before 0.6, the members of one cluster can briefly adopt different origins.
   const mayBeUpgrading = [one, other].every(({ origin }) => origin?.kind === 'adopted')
   return mayBeUpgrading && one.header?.memberId !== other.header?.memberId && one.leader === other.leader
 }

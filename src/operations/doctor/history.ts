@@ -15,7 +15,7 @@ export function history({ view: { members } }: Evidence): readonly Finding[] {
       : `${name} is at revision ${status.header.revision}`
   })
   const advice =
-    'start all members on 0.4 or later, so that a majority can decide; an outvoted member exits with code 7, keeps its data and is never repaired automatically; ' +
+    'start all members, so that a majority can decide; an outvoted member exits with code 7, keeps its data and is never repaired automatically; ' +
     'if you know which member is wrong, stop it and restart the others; ' +
     'otherwise run keelsonctl snapshot save on each member (with --endpoints or --pod), ' +
     'and restore all members from the one file that you want to keep'

@@ -96,7 +96,7 @@ export interface Sample {
   readonly p99Ms: number | null
   readonly diskP99Ms: number | null
   readonly peerP99Ms: number | null
-  /** CPU time of all threads, as a percentage of one core. Releases before 0.3 omit this and `residentBytes`. */
+  /** CPU time of all threads, as a percentage of one core. */
   readonly cpuPercent?: number | undefined
   readonly residentBytes?: number | undefined
   /**
@@ -104,7 +104,7 @@ export interface Sample {
    * In a `ClusterUpdate`, the number also includes the entries that have not reached the member.
    */
   readonly lag: number
-  /** The commit index that this member knew. Release 0.1 omits it. */
+  /** The commit index that this member knew. */
   readonly commit?: number | undefined
   /** On a leader: the committed entries that each follower has not stored, by member ID. */
   readonly followerLag?: Readonly<Record<string, number>> | undefined
@@ -152,7 +152,7 @@ export interface RecentStatistics {
 export interface MemberStatus {
   /** The version of the etcd API. */
   readonly version: string
-  /** Keelson's release. Releases before 0.3 omit this, `recent` and `memory`. */
+  /** Keelson's release. */
   readonly release?: string | undefined
   readonly recent?: RecentStatistics | undefined
   readonly memory?: { readonly residentBytes: number; readonly limitBytes: number } | undefined

@@ -15,7 +15,7 @@ import type { Host, HostOptions } from '../member/host.ts'
 
 const pollMs = 100
 
-/** Adds the hold to a backup if the permit asks for it. A controller of release 0.5 does not, and would never end it. */
+/** Adds the hold to a backup if the permit asks for it. A controller that manages no access does not, because it would never end the hold. */
 export function withHold(
   open: HostOptions['backup'],
   permit: { readonly holdsClients?: boolean },

@@ -184,7 +184,7 @@ export function hasMissedUpdate(own: Origin, announcement: OriginAnnouncement): 
   if (own.id !== '' && origin.id === own.id && ifNewMarks.some((mark) => own[mark] && !origin[mark])) return true
   const isMissed = ({ index }: MemberSettings): boolean =>
     index <= appliedIndex && !origin.memberSettings.some((each) => each.index === index)
-  // Release 0.7, which announces no setting, would drop them again.
+  // For stored logs: an announcement of release 0.7 has no setting.
   if (compactToFit !== '' && own.memberSettings.some(isMissed)) return true
   return own.starts.some((start) => start.index <= appliedIndex && lacksStart(origin, start))
 }

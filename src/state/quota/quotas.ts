@@ -78,7 +78,7 @@ export class Quotas {
     const counter = this.#store.state.usage.track(prefix)
     return mapOutcome(this.#store.applyUsageCount(counter), () => {
       this.#enforce(counter, limits)
-      // A script that keeps setting the same limit must not renew the allowance. Release 0.3 always drops the field.
+      // A script that keeps setting the same limit must not renew the allowance. Stored logs from before the allowance always reset it.
       if (limits.bytes !== previousLimits?.bytes || !this.#store.state.usage.hasAllowance)
         counter.allowanceUsedBytes = 0
       this.#save(counter)

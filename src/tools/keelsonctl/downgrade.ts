@@ -28,7 +28,7 @@ const cancel = command({
 
 export const downgrade: Group = {
   name: 'downgrade',
-  summary: 'Returns a cluster to an older version',
+  summary: 'Changes the etcd API version that the cluster reports',
   commands: [cancel, enable, validate],
 }
 

@@ -49,7 +49,7 @@ interface Declared {
 
 /** Bounds how soon a changed Secret, or a change by hand, is noticed. */
 const passIntervalMs = 10_000
-/** An election, or a leader of an earlier release during an upgrade, is no reason for a warning. */
+/** An election or an upgrade is no reason for a warning. */
 const patienceMs = 120_000
 const reportedItemsMax = 20
 const endHold: AccessCommand = { case: 'authRoleDelete', value: { role: restoreHoldRole } }
@@ -170,7 +170,7 @@ export class AccessKeeper {
     return managesAccess(set, this.#loaded.release) ? this.#loaded.release : undefined
   }
 
-  /** A failure is no condition of a release that declares nothing. A leader of release 0.4 lacks the calls, and holds nothing. */
+  /** A failure is no condition of a release that declares nothing. */
   async #endHoldWithoutDeclaration(leaderUrl: string): Promise<void> {
     try {
       if (isHeld(await this.#options.members.read(leaderUrl))) await this.#send(leaderUrl, endHold)

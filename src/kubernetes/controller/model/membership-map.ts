@@ -156,7 +156,6 @@ function parseId(text: string): bigint {
 
 /**
  * Formats the one-line summary annotation: `3/3 voters, leader keelson-0, synced` or `2/3 voters, 1 away, leader keelson-0, degraded`.
- * The chart of release 0.5 reads the desired count after the first slash.
  */
 export function summaryLine(setName: string, { summary }: Plan): string {
   const { voters, absentVoters, desired, learners, leaderOrdinal, synced } = summary
@@ -170,7 +169,7 @@ export function summaryLine(setName: string, { summary }: Plan): string {
 /** The cluster status, for operators and for `keelsonctl k8s status`. */
 export interface MembershipStatus {
   readonly summary: string
-  /** The desired number of members, which the chart reads. Absent before 0.6. */
+  /** The desired number of members, which the chart reads. Absent in a stored status from before 0.6. */
   readonly replicas?: number
   /** `lastTransitionTime` is in ISO 8601. */
   readonly conditions: readonly (Condition & { readonly lastTransitionTime: string })[]

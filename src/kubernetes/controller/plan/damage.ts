@@ -35,7 +35,7 @@ export function checkIntactVoterRemains(pods: readonly PodView[], removed: PodVi
   return isNeeded ? 'all other voters have damaged data' : undefined
 }
 
-/** A member without a state does not vote. It is connected, so a leader of release 0.4 reports it as active. */
+/** A member without a state does not vote. It stays connected, so its leader reports it as active for two more election timeouts. */
 export function countActiveVoters(cluster: ObservedCluster, pods: readonly PodView[]): VoterActivity {
   const standing = new Map(cluster.standing)
   for (const { member, seen } of pods)

@@ -145,7 +145,7 @@ export function restoreNotices(observed: ObservedState, set: ObservedSet): Notic
   const [from] = values
   if (from === undefined || record?.phase !== 'cluster' || values.includes(record.restoreFrom ?? '')) return notices
   const message = `restore.from=${from} is not applied to volumes that already hold a cluster. Only if you meant to replace its data, run kubectl keelson restore`
-  // `latest` is meant to be set ahead of a disaster, and release 0.4 did not record which backup a cluster began from.
+  // `latest` is meant to be set ahead of a disaster, and a stored record of release 0.4 does not say which backup a cluster began from.
   const isUnexpected = from !== 'latest' && (record.volumeId === '' || record.restoreFrom !== undefined)
   return [...notices, { ...warning('RestoreNotApplied', from, message), type: isUnexpected ? 'Warning' : 'Normal' }]
 }

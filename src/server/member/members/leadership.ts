@@ -225,7 +225,6 @@ export class Leadership {
     return !this.isLeader && this.#options.regions?.isRegionLeaderOf(from) === true
   }
 
-  /** The direct route has priority, because a region leader of release 0.5 or earlier responds with `NoLeader`. */
   #routeTo(leader: bigint, name: CallOf<'member'>): bigint {
     const { regions } = this.#options
     return regions !== undefined && isRelayed(name) ? regions.routeTo(leader) : leader

@@ -39,8 +39,8 @@ export interface Scenario {
   /** Infinity cuts the link. */
   readonly roundTripMs?: (a: number, b: number) => number
   readonly machine?: (member: number, cluster: ModelCluster) => Partial<Machine> | false
-  /** A member of release 0.5. */
-  readonly oldMember?: number
+  /** A voter that exchanges no reports. */
+  readonly silentMember?: number
   readonly transfersFail?: boolean
 }
 
@@ -96,13 +96,13 @@ export class ModelCluster {
       this.second++
       this.#machines = this.members.map((_, member) => ({ ...quiet, ...this.#scenario.machine?.(member, this) }))
       for (const [member, { isDown }] of this.#machines.entries())
-        if (!isDown && member !== this.#scenario.oldMember) this.#runRound(member)
+        if (!isDown && member !== this.#scenario.silentMember) this.#runRound(member)
     }
     return this
   }
 
   #runRound(member: number): void {
-    const { bytesPerSecond = 1_000, oldMember, transfersFail = false } = this.#scenario
+    const { bytesPerSecond = 1_000, silentMember, transfersFail = false } = this.#scenario
     const [own, nowMs, isLeader] = [this.at(member), this.second * roundMs, member === this.leader]
     const roundTripsMs = this.#ping(member)
     const syncsMs = this.#sync(member, bytesPerSecond > 0)
@@ -119,7 +119,7 @@ export class ModelCluster {
       own.onTransfer(transfer, !transfersFail, nowMs)
     }
     for (const id of successors) {
-      if (Number(id) === oldMember || (transfer === undefined && !own.isExchangeDue(id))) continue
+      if (Number(id) === silentMember || (transfer === undefined && !own.isExchangeDue(id))) continue
       const peer = this.at(Number(id))
       const [request, response] = [own.reportTo(id, nowMs), peer.reportTo(BigInt(member), nowMs)]
       peer.onReport(BigInt(member), request, nowMs)

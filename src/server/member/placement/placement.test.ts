@@ -116,7 +116,7 @@ const leaders: readonly [string, leader: number, Scenario][] = [
     0,
     { priorities: [1, 2], ...sites(1, 1, Number.POSITIVE_INFINITY) },
   ],
-  ['priorities wait for the upgrade of all voters', 0, { priorities: [1, 2], oldMember: 2 }],
+  ['priorities wait for the reports of all voters', 0, { priorities: [1, 2], silentMember: 2 }],
   ['a distant leader yields', 1, sites(100, 100, 2)],
   ['a distant leader that is preferred stays', 0, { ...sites(100, 100, 2), priorities: [2] }],
   ['priorities apply with the reactions to slowness off', 1, { priorities: [1, 2], avoidsSlowMembers: false }],

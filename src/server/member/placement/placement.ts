@@ -180,7 +180,7 @@ export class Placement {
     // A damaged or stalled leader has rules of its own for when to leave.
     if (!isServing(this.#options.condition()) || best.severity !== 0 || best.isSlow) return undefined
     if (own.isSlow && avoidsSlowMembers) return { to, reason: this.slowCause === undefined ? 'overloaded' : 'slow' }
-    // A member of release 0.5 would not tell of an operator's choice, and its upgrade moves the leadership anyway.
+    // A voter that has not reported may know of an operator's choice.
     if (isRegional || this.history.isChosen(term) || reporting.length < successors.length) return undefined
     // The preferred member may be the one that the load was too much for.
     if (this.history.isBackingOff('overloaded', nowMs)) return undefined

@@ -60,9 +60,7 @@ export class QuotaEnforcer {
     const detail =
       `prefix ${formatKey(prefix)} is limited to ${limit} ${resource} and uses ${used}, and the request adds ${added}: ` +
       'delete keys, or raise the limit' +
-      (needsAllowance
-        ? '. To allow small updates, set the quota again while all members are up and run 0.4 or later'
-        : '')
+      (needsAllowance ? '. Small updates are allowed once all members are up and run 0.9 or later' : '')
     return new RequestError('QuotaExceeded', { detail })
   }
 

@@ -1,11 +1,11 @@
 /**
  * Locks the data directory.
  *
- *   DATA/lock.*               the outer lock, which restores and release 0.3 also take
+ *   DATA/lock.*               the outer lock, which restores also take
  *   DATA/member/lock.*        the member's lock, held for as long as the directory is in use
  *
  * etcd's tools expect DATA to be empty once `member` is moved away, even after a crash. A member therefore gives up the
- * outer lock while RocksDB has the state open: RocksDB's own lock then excludes 0.3, and `member` excludes a restore.
+ * outer lock while RocksDB has the state open: RocksDB's own lock then excludes other servers, and `member` excludes a restore.
  */
 import { join, resolve } from 'node:path'
 import { errorMessage } from '../../../base/error-message.ts'

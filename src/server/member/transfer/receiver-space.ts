@@ -30,8 +30,8 @@ export function noSpaceError(directory: string, freeBytes: number, neededBytes?:
 }
 
 /**
- * Passes the chunks on while the disk of `directory` has space for them. The offer is not enough, because older releases
- * make none, and other programs may use the disk.
+ * Passes the chunks on while the disk of `directory` has space for them. The offer is not enough, because other programs
+ * may use the disk.
  */
 export async function* stopBeforeDiskIsFull(
   files: Pick<Files, 'freeBytes'>,

@@ -15,7 +15,7 @@ import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
 const MiB = 1024 * 1024
-/** A larger entry would delay heartbeats. Release 0.6 copies up to the same size, so it must not be lowered. */
+/** A larger entry would delay heartbeats. */
 const entryBytesMax = 32 * MiB
 
 export function isLargeRevision({ bytes }: Pick<Revision, 'bytes'>): boolean {

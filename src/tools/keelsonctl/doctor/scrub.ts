@@ -58,7 +58,7 @@ async function scrubMember(
     if (code === undefined) throw error
     return {
       ...status,
-      error: code === Code.Unimplemented ? 'it is etcd, a proxy or a release before 0.4' : causeMessage(error),
+      error: code === Code.Unimplemented ? 'it is etcd or a proxy' : causeMessage(error),
     }
   }
 }

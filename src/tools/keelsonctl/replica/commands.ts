@@ -180,7 +180,7 @@ async function awaitStatus(label: string, response: Promise<ReplicaStatus>): Pro
     return await response
   } catch (cause) {
     if (codeOf(cause) === Code.Unimplemented) {
-      const remedy = 'set --endpoints to a member of the Keelson cluster (release 0.2 or newer), not to etcd or a proxy'
+      const remedy = 'set --endpoints to a member of the Keelson cluster, not to etcd or a proxy'
       throw new Failure(ExitCode.Error, `this endpoint has no replica service: ${remedy}`, { cause })
     }
     if (codeOf(cause) !== Code.FailedPrecondition) throw cause

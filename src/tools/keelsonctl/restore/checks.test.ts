@@ -18,7 +18,7 @@ test('a restore is rejected while a pod could ignore it', () => {
     ])
   assert.doesNotThrow(check({}))
   assert.throws(check({ image: 'keelson:0.4.0' }), /different images/)
-  assert.throws(check({ env: [] }), /k-1 is from a chart before 0.5/)
+  assert.throws(check({ env: [] }), /k-1 lacks the variable/)
   assert.throws(check({ args: [] }), /no controller/)
 })
 

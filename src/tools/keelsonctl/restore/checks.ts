@@ -18,7 +18,7 @@ type MemberSpec = Pick<SiteMember, 'name' | 'container'>
 /** @throws Failure if the controller could not replace the cluster of these members */
 export function checkMembers(members: readonly MemberSpec[]): void {
   members.forEach(checkMember)
-  // An image before 0.5 would keep serving the old data. With one image, any pod that takes the backup vouches for all.
+  // With one image, any pod that takes the backup vouches for all.
   const images = [...new Set(members.map(({ container }) => container.image))]
   if (images.length > 1)
     reject(`the pods run different images (${images.join(', ')}). Finish or undo the rollout first`)
@@ -34,9 +34,10 @@ function checkMember({ name, container: { args, env } }: MemberSpec): void {
   if (readFlag(args, 'enable-c-raft') === 'true')
     reject('the release is only one region of a cluster. Install new releases instead')
   if (readFlag(args, 'follow')) reject('the release is a replica. Promote it, and remove follow.endpoints')
+  // Without the variable, a replaced member that returns would serve the old data.
   if (!env?.some((each) => each.name === replacedIdsVariable))
     reject(
-      `${name} is from a chart before 0.5. Upgrade the release, and delete the pod if the rollout does not reach it`,
+      `${name} lacks the variable ${replacedIdsVariable}. Upgrade the release, and delete the pod if the rollout does not reach it`,
     )
 }
 

@@ -91,7 +91,7 @@ function judgeBackups(facts: CleanupFacts): Verdicts<BackupItem> {
   const { origin, backups, replacedIds, isSourceGone } = facts
   if (backups.length === 0) return []
   assert(origin !== undefined && origin.id !== '', 'backups are judged by a recorded origin')
-  // Only the controller knows of the restores that release 0.5 made.
+  // For stored data: only the controller knows of the restores that release 0.5 made.
   const replaced = replacedIds.map((id) => ({ id, revision: unbounded, timeMs: unbounded, isSource: false, start: '' }))
   const stopped = [...origin.predecessors.filter(({ timeMs }) => timeMs === unbounded), ...replaced]
   const predecessors = [...stopped, ...listSources(origin)]

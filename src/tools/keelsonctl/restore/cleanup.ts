@@ -76,7 +76,7 @@ export async function observe(
   for (const kind of targetKinds) {
     const target = targets[kind]
     if (target === undefined) continue
-    // Only the generations of releases before 0.6 need a key.
+    // Only the stored generations of releases before 0.6 need a key.
     const input = kind === 'archive' ? await readPrivateKeys(site, flags.identity) : undefined
     await using reader = await startReaderPod(site, target.template)
     const step = ['k8s', 'agent', 'survey', target.location, kind, ...(input === undefined ? [] : ['--identity=-'])]

@@ -107,7 +107,6 @@ export class Runner {
 function describeFailure(stderr: string): string {
   if (/exit code 137$/m.test(stderr))
     return 'a step was killed in its pod: repeat the command, and raise backup.resources.limits.memory if this recurs'
-  if (stderr.includes('unknown command "agent"')) return 'the pods run a release before 0.5: upgrade them first'
   const message = stderr.replace(/^Error: |^command terminated with exit code \d+$/gm, '').trim()
   return message || 'a step was stopped or timed out: repeat the command'
 }

@@ -18,13 +18,10 @@ test('a key with an escaped byte prints differently from a key with the text of 
 })
 
 const timeMs = Date.parse('2026-03-02T09:14:55.300Z')
-const [hourMs, dayMs] = [3_600_000, 86_400_000]
 
-for (const [name, timeErrorMs, ageMs, expected] of [
-  ['an exact time is shown to the second, however old', 5000, 90 * dayMs, '2026-03-02T09:14:55Z'],
-  ['a rough time is shown as a range that includes it', 150_000, 2 * dayMs, '2026-03-02T09:12Z..2026-03-02T09:15Z'],
-  ['a recent time from release 0.6 is shown to the second', 0, 5 * hourMs, '2026-03-02T09:14:55Z'],
-  ['an older time from release 0.6 is only an upper bound', 0, 6 * hourMs, '..2026-03-02T09:15Z'],
+for (const [name, timeErrorMs, expected] of [
+  ['an exact time is shown to the second', 5000, '2026-03-02T09:14:55Z'],
+  ['a rough time is shown as a range that includes it', 150_000, '2026-03-02T09:12Z..2026-03-02T09:15Z'],
 ] as const) {
-  test(name, () => assert.equal(formatRevisionTime({ timeMs, timeErrorMs }, timeMs + ageMs), expected))
+  test(name, () => assert.equal(formatRevisionTime({ timeMs, timeErrorMs }), expected))
 }

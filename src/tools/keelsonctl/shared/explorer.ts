@@ -38,17 +38,12 @@ export function formatKeyOrValue({ globals }: Session, keyOrValue: string | Buff
   return isUtf8(bytes) ? escapeForTerminal(bytes.toString().replace(/\\(?=[xu])/g, '\\x5c')) : quote(bytes)
 }
 
-/** Returns a time, a range `FROM..TO` or `..TO` if the member knows the time only roughly, or `-` if it is unknown. */
-export function formatRevisionTime(
-  { timeMs, timeErrorMs }: Pick<KeyRevision, 'timeMs' | 'timeErrorMs'>,
-  nowMs = Date.now(),
-): string {
+/** Returns a time, a range `FROM..TO` if the member knows the time only roughly, or `-` if it is unknown. */
+export function formatRevisionTime({ timeMs, timeErrorMs }: Pick<KeyRevision, 'timeMs' | 'timeErrorMs'>): string {
   if (timeMs === 0) return '-'
-  const range = findTimeRange(timeMs, timeErrorMs, nowMs)
+  const range = findTimeRange(timeMs, timeErrorMs)
   if (range === undefined) return formatTime(timeMs).replace(/\.\d+/, '')
-  return [range.fromMs, range.toMs]
-    .map((ms) => (ms === undefined ? '' : formatTime(ms).replace(':00.000', '')))
-    .join('..')
+  return [range.fromMs, range.toMs].map((ms) => formatTime(ms).replace(':00.000', '')).join('..')
 }
 
 const actionNames = new Map<number, string>(Object.entries(ChangeAction).map(([name, action]) => [action, name]))

@@ -22,16 +22,15 @@ export function describeRevision({ marks, atMs, revision: newest }: Timeline, re
 
 /** Formats a time, or the range in which it lies if the member knows it only roughly. */
 export function formatRevisionTime(timeMs: number, errorMs: number): string {
-  const range = findTimeRange(timeMs, errorMs, Date.now())
+  const range = findTimeRange(timeMs, errorMs)
   if (range === undefined) return `≈ ${formatTimestamp(timeMs)}`
-  const to = formatTimestamp(range.toMs)
-  return range.fromMs === undefined ? `before ${to}` : `between ${formatTimestamp(range.fromMs)} and ${to}`
+  return `between ${formatTimestamp(range.fromMs)} and ${formatTimestamp(range.toMs)}`
 }
 
 /** @param timeMs the approximate time of a revision, or 0 if the revision predates the member's samples */
 export function describeTime(timeMs: number, errorMs: number): string {
   if (timeMs === 0) return 'before this member started'
   const nowMs = Date.now()
-  const bound = findTimeRange(timeMs, errorMs, nowMs) === undefined ? '' : 'at least '
+  const bound = findTimeRange(timeMs, errorMs) === undefined ? '' : 'at least '
   return `${formatRevisionTime(timeMs, errorMs)}, ${bound}${formatSeconds((nowMs - timeMs) / 1000)} ago`
 }
