@@ -1,6 +1,6 @@
 /**
  * Verifies the access tables for the client port in `docs/guides/security.md#access-by-endpoint`. Each row is tested against a server
- * without credentials, as a user without permissions, and with an expired token. The gRPC table is also tested at a
+ * without credentials, as a user without permissions, and with an expired token. The tables are also tested at a
  * follower that has not yet received a change of users.
  */
 
@@ -119,6 +119,24 @@ function callerOf({ path }: MethodDefinition): string {
   return rows[0]?.[0] ?? ''
 }
 
+/** Request bodies for the `--http-api` routes, whose paths contain a key or a member name. */
+const bodies: Readonly<Record<string, string>> = {
+  'POST /key': '{"k": "v"}',
+  'PUT /key': '{"k": "v"}',
+  'POST /join': '{"id": "7", "addr": "127.0.0.1:1"}',
+  'POST /ID': 'http://127.0.0.1:1',
+  'PUT /KEY': 'v',
+}
+
+/** Returns the status of a route of the `--http-api` table. */
+async function askHttp(endpoint: string, route: string, headers: Readonly<Record<string, string>>): Promise<number> {
+  const [method = '', path = ''] = route.split(' ')
+  const url = `http://${endpoint}${path.replace('KEY', 'k').replace('ID', method === 'POST' ? '7' : '1')}`
+  const response = await fetch(url, { method, headers, body: bodies[route] ?? null })
+  await response.body?.cancel()
+  return response.status
+}
+
 test('gRPC: the table is correct and lists every method', async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4', '--enable-pprof'] })
@@ -161,10 +179,10 @@ test('gRPC: the table is correct and lists every method', async () => {
   }
 })
 
-test('gRPC: a follower that lags judges each method by the latest change of users', async (t) => {
+test('a follower that lags judges each method and route by the latest change of users', async (t) => {
   await using cluster = await startCluster({
     proxied: true,
-    args: ['--bcrypt-cost=4'],
+    args: ['--bcrypt-cost=4', '--http-api=vault,meta', '--enable-pprof'],
     // This member never leads, and a call that waits for it to catch up outlasts its deadline.
     prepare: (prepared) => {
       prepared.member(2).args = [...prepared.member(2).args, '--election-timeout=50000', '--leader-priority=0']
@@ -215,6 +233,52 @@ test('gRPC: a follower that lags judges each method by the latest change of user
       )
       assert.deepEqual(
         wrong.map(([{ path }, outcome]) => `${path}: ${outcome}`),
+        [],
+      )
+    })
+  }
+
+  const rowsOf = (heading: string) =>
+    [...tableBelow(heading)].flatMap(([who, names]) =>
+      who.startsWith('anyone') ? [] : names.map((name) => ({ who, name })),
+    )
+  for (const [loss, [change, denial]] of Object.entries(losses)) {
+    await t.test(`HTTP and console: an administrator who ${loss} is denied`, async () => {
+      const user = `http ${loss}`
+      await root.auth.addUser(user, 'pw')
+      await root.auth.grantRole(user, 'root')
+      const token = await fetchAuthToken(follower.client, user, 'pw')
+      const basic = `Basic ${btoa(`${user}:pw`)}`
+      // The follower caches this login.
+      assert.equal(await askHttp(follower.endpoint, 'GET /KEY', { authorization: basic }), 200)
+      const requests: { who: string; name: string; send: () => Promise<number> }[] = []
+      for (const authorization of [token, basic])
+        for (const row of rowsOf('HTTP API, with `--http-api`')) {
+          // By default this read is serializable, and so exempt.
+          const route = row.name === 'GET /key/KEY' ? `${row.name}?level=linearizable` : row.name
+          requests.push({ ...row, send: () => askHttp(follower.endpoint, route, { authorization }) })
+        }
+      for (const row of rowsOf('HTTP paths'))
+        requests.push({ ...row, send: () => askHttp(follower.endpoint, `GET ${row.name}`, { authorization: token }) })
+      for (const row of rowsOf('Console API, under `/ui/api/`')) {
+        const visitor = await ConsoleApiClient.open(follower.endpoint, { user, password: 'pw' })
+        const send = () =>
+          visitor.status(`api/${row.name}`, { memberId: follower.idHex }).catch((error: Error) => {
+            // The end of a session can close its pending calls, without a response.
+            assert.match(String(error.cause), /other side closed/)
+            return 401
+          })
+        requests.push({ ...row, send })
+      }
+      follower.proxy?.hold('toTarget')
+      await change(user)
+      const asked = requests.filter(({ who }) => denial !== 'no right' || who !== 'any user')
+      const statuses = Promise.all(asked.map(async ({ name, send }) => `${name}: ${await send()}`))
+      // Each request has its own connection. These two follow them, and never wait.
+      for (let i = 0; i < 2; i++) await askHttp(follower.endpoint, 'GET /version', {})
+      follower.proxy?.restore()
+      assert.deepEqual(
+        (await statuses).filter((status) => !/: 40[13]$/.test(status)),
         [],
       )
     })
@@ -280,15 +344,6 @@ test('console: the table is correct and lists every route', async () => {
   )
 })
 
-/** Request bodies for the `--http-api` routes, whose paths contain a key or a member name. */
-const bodies: Readonly<Record<string, string>> = {
-  'POST /key': '{"k": "v"}',
-  'PUT /key': '{"k": "v"}',
-  'POST /join': '{"id": "7", "addr": "127.0.0.1:1"}',
-  'POST /ID': 'http://127.0.0.1:1',
-  'PUT /KEY': 'v',
-}
-
 test('plain HTTP keys: the table is correct and lists every route', async () => {
   await using data = await temporaryDirectory()
   const args = ['--bcrypt-cost=4', '--http-api=vault,meta', '--name=1']
@@ -310,13 +365,7 @@ test('plain HTTP keys: the table is correct and lists every route', async () => 
   const table = tableBelow('HTTP API, with `--http-api`')
   for (const [who, routes] of table) {
     for (const route of routes) {
-      const [method = '', path = ''] = route.split(' ')
-      const url = `http://${server.endpoint}${path.replace('KEY', 'k').replace('ID', method === 'POST' ? '7' : '1')}`
-      const ask = async (headers: Readonly<Record<string, string>>): Promise<number> => {
-        const answer = await fetch(url, { method, headers, body: bodies[route] ?? null })
-        await answer.body?.cancel()
-        return answer.status
-      }
+      const ask = (headers: Readonly<Record<string, string>>) => askHttp(server.endpoint, route, headers)
       const found = [await ask({}), await ask({ authorization: weak }), await ask({ authorization: gone })]
       assert.deepEqual(found, statuses[who], route)
     }
