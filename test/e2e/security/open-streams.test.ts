@@ -50,8 +50,15 @@ class Transcript {
   }
 }
 
-function openGrpc(client: TestClient, method: MethodDefinition, request: object, token?: string) {
+function openGrpc(
+  client: Pick<TestClient, 'grpc'>,
+  method: MethodDefinition,
+  request: object,
+  token?: string,
+  apiVersion?: string,
+) {
   const metadata = new grpc.Metadata()
+  if (apiVersion !== undefined) metadata.set('client-api-version', apiVersion)
   if (token !== undefined) metadata.set('token', token)
   const same = (bytes: Buffer): Buffer => bytes
   const stream = client.grpc.makeBidiStreamRequest(method.path, same, same, metadata)
@@ -177,6 +184,21 @@ test('streams on every interface end with their access, and clients that still h
     await root.auth.changePassword(annLogin.user, annLogin.password)
     await put()
     await assertResumed()
+  })
+
+  await t.test("Go's client is asked once to log in again for a watch whose token is outdated", async () => {
+    const token = await fetchAuthToken(direct, annLogin.user, annLogin.password)
+    await root.auth.changePassword(annLogin.user, annLogin.password)
+    for (const { endpoint } of [member, proxy]) {
+      const options = { 'grpc.primary_user_agent': 'grpc-go/1.70', 'grpc.use_local_subchannel_pool': 1 }
+      const client = new grpc.Client(endpoint, grpc.credentials.createInsecure(), options)
+      t.after(() => client.close())
+      for (const status of [retryable, errorTable.InvalidAuthToken.text]) {
+        const request = { requestUnion: { case: 'createRequest', value: { key } } }
+        const { transcript } = openGrpc({ grpc: client }, methods.watch, request, token, '3.6')
+        assert.ok((await transcript.opened()).has(status), transcript.text)
+      }
+    }
   })
 
   await t.test('etcd3 loses the watch whose permission is revoked, and resumes the next one', async () => {

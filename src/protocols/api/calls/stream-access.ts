@@ -61,8 +61,13 @@ export class StreamAccess {
    * stream, if a change has come in between.
    */
   admit(range: KeyRange): boolean {
-    if (this.check() && !this.#tryToAdmit(range)) this.#lose({ reason: 'AccessChanged' })
+    if (this.check() && !this.#tryToAdmit(range)) this.endForResume()
     return this.check()
+  }
+
+  /** Ends the stream with `AccessChanged`, unless it is about to end. */
+  endForResume(): void {
+    if (this.check()) this.#lose({ reason: 'AccessChanged' })
   }
 
   /** Call it before sending keys. False means that the stream is about to end. */

@@ -88,12 +88,15 @@ async function startMember({ isEnabled = true } = {}) {
   await apply(addUser('root'), grantRole('root', 'root'), addUser('ann'), { case: 'authRoleAdd', value: { name: 'r' } })
   await apply(grant('a', READWRITE), grant('b', READWRITE), grantRole('ann', 'r'), ...(isEnabled ? [enable] : []))
 
-  const watch = async (credential: 'token' | 'certificate' | 'none', ...keys: string[]) => {
+  const connection = {}
+  const watch = async (credential: 'token' | 'goToken' | 'certificate' | 'none', ...keys: string[]) => {
     const login = { user: 'ann', prefix: 'x', index: 1, revision: auth.revision }
     tokens.recordLogin(login, { monotonicMs: clock.monotonicMs(), wallMs: 0 })
-    const stream = new FakeStream<WatchRequest, WatchResponseInit>(
-      credential === 'token' ? { token: tokens.issue(login) } : {},
-    )
+    const stream = new FakeStream<WatchRequest, WatchResponseInit>({
+      ...((credential === 'token' || credential === 'goToken') && { token: tokens.issue(login) }),
+      ...(credential === 'goToken' && { 'client-api-version': '3.6', 'user-agent': 'grpc-go/1.70' }),
+    })
+    Object.assign(stream, { connection })
     if (credential === 'certificate') Object.assign(stream, { commonName: 'ann' })
     watchHandlers(backend, new FakeTimers()).watch(stream)
     const create = (key: string): void =>
@@ -218,6 +221,32 @@ test('the creations of a stream wait together, and are judged by what the member
     stream.written.map(({ canceled }) => canceled),
     [true, false, false],
   )
+})
+
+test("Go's client reopens its streams if a change outdates its new token, unless it comes back with that token", async () => {
+  const { apply, watch, leader, catchUp } = await startMember()
+  leader.isHeld = true
+  const streams = [await watch('goToken', 'a'), await watch('goToken', 'a'), await watch('token', 'a')]
+  await apply(newPassword)
+  await catchUp()
+  streams.push(await watch('goToken', 'a'))
+  await apply(newPassword)
+  await catchUp()
+  const rejected = `rpc error: code = Unauthenticated desc = ${errorTable.InvalidAuthToken.text}`
+  assert.deepEqual(
+    streams.map(({ stream }) => stream.failure?.message ?? stream.written[0]?.cancelReason),
+    [retryable, retryable, rejected, rejected],
+  )
+})
+
+test("a new watch with an expired token leaves the other watches of Go's client alone", async () => {
+  const { apply, watch, clock } = await startMember()
+  const { stream, create, outcome } = await watch('goToken', 'a')
+  await clock.advance(61_000)
+  create('b')
+  await settle()
+  await apply('a')
+  assert.deepEqual([stream.written[1]?.canceled, outcome()], [true, { keys: ['a'], status: undefined }])
 })
 
 test('a stream stops reading while many creations wait, and then serves all in order', async () => {

@@ -20,6 +20,7 @@ import {
   type WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
+import { LoginRetry } from '../../../protocols/api/calls/login-retry.ts'
 import { type BidiStream, failure, type Handlers } from '../../../protocols/api/calls/service.ts'
 import { stallsAtRejectedWatch } from '../../../protocols/api/calls/stream-access.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
@@ -51,6 +52,7 @@ type Stream = BidiStream<WatchRequest, WatchResponseInit>
 class WatchCall {
   readonly #ports: WatchPorts
   readonly #stream: Stream
+  readonly #loginRetry: LoginRetry
   readonly #watchers = new Map<number, ClientWatcher>()
   /** Processed sequentially, because clients match create responses to requests by order. */
   readonly #requests: WatchRequest[] = []
@@ -65,6 +67,7 @@ class WatchCall {
   constructor(ports: WatchPorts, stream: Stream) {
     this.#ports = ports
     this.#stream = stream
+    this.#loginRetry = new LoginRetry(stream)
   }
 
   start(): void {
@@ -92,7 +95,9 @@ class WatchCall {
         await this.#onRequest(next)
       }
     } catch (error) {
-      this.#stream.end(toClientError(error, this.#stream))
+      // The stream ends in any case, so its watches are no reason to withhold a retry.
+      const mayRetry = this.#loginRetry.request(error, false)
+      this.#stream.end(mayRetry ? new RequestError('AccessChanged') : toClientError(error, this.#stream))
     }
     this.#isProcessing = false
     if (!this.#isStreamFull) this.#stream.resume()
