@@ -10,6 +10,7 @@ import { eventually } from '../../../test/support/eventually.ts'
 import { freePorts } from '../../../test/support/free-port.ts'
 import { openHost } from '../../../test/support/host.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
+import { serveCalls } from '../../consensus/peer/calls.ts'
 import { PeerTransport } from '../../consensus/peer/transport.ts'
 import type { Entry } from '../../consensus/raft/entry.ts'
 import { newMessage } from '../../consensus/raft/message.ts'
@@ -62,9 +63,9 @@ class Group implements AsyncDisposable {
         members: () => [],
         versions: () => ({}),
         // A starting member waits while a voter lacks this call.
-        rpc: {
+        rpc: serveCalls({
           fitSettings: () => ({ isEnabled: false, quotaBytes: 0, heapBytes: 0, processBytes: 0, valueCacheBytes: 0 }),
-        },
+        }),
       },
     })
   }
