@@ -26,7 +26,7 @@ export const archiveRevert = command({
   usage: 'archive revert <archive> <prefix> --to-time <time> | --to-revision <revision> [options]',
   summary: 'Restores the keys under a prefix of a running cluster from an archive',
   description: `Like 'revert', but works after compaction, and with etcd. Up to ${txnKeysMax} keys or 1 MiB are written in one transaction, and more in
-several. If a key changes concurrently, the command stops before that key's transaction. Run it again to continue.
+several. If a key changes concurrently, its transaction fails, and the command stops. Run it again to continue.
 If the archive has several histories, the command uses that of the cluster at --endpoints.
 
 ${timeHelp}
