@@ -100,7 +100,7 @@ test("the backup guide's commands work as documented", { skip }, async () => {
   await release.install(
     ...['--namespace=keelson', '--create-namespace', '--wait'],
     'replicaCount=1,controller.replicas=1,minReadySeconds=0,backup.schedule=0 0 29 2 *,backup.archive.every=1s',
-    'backup.enabled=false',
+    'backup.enabled=false,backup.archive.enabled=false',
   )
   examples.set(
     'revision 5288',
