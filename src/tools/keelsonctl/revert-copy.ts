@@ -14,7 +14,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { access, constants, statfs } from 'node:fs/promises'
-import { homedir } from 'node:os'
+import { userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { crc32c } from '../../base/crc32c.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -127,11 +127,14 @@ export class RevertCopies {
   }
 }
 
-/** Follows the XDG Base Directory Specification, which ignores a relative path. */
-function findDirectory({ XDG_STATE_HOME: state = '', HOME: home }: NodeJS.ProcessEnv): string {
+/**
+ * Follows the XDG Base Directory Specification, which ignores a relative path. An empty or relative `HOME` is ignored too,
+ * because the copy would land in the working directory, where a run from another directory does not find it.
+ */
+export function findDirectory({ XDG_STATE_HOME: state = '', HOME: home = '' }: NodeJS.ProcessEnv): string {
   if (isAbsolute(state)) return join(state, 'keelson')
   try {
-    return join(home || homedir(), '.local', 'state', 'keelson')
+    return join(isAbsolute(home) ? home : userInfo().homedir, '.local', 'state', 'keelson')
   } catch (error) {
     // A container's user may have no entry in /etc/passwd. Container runtimes then use the root directory as its home.
     if (errorCode(error) === undefined) throw error
