@@ -55,6 +55,14 @@ test('progress: a terminal gets one line, truncated to its width and cleared at 
   assert.deepEqual(terminal.written, ['\r\x1b[Kcopying something  ', '\r\x1b[K'])
 })
 
+test('progress: a terminal of unknown width gets the whole line', (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] })
+  const terminal = output(true, 0)
+  using _progress = showProgress({ label: 'comparing', unit: 'keys' }, terminal)
+  t.mock.timers.tick(100)
+  assert.match(terminal.written.join(''), /keys\/s$/)
+})
+
 test('progress: nothing is written to a pipe', () => {
   const timers = mock.method(globalThis, 'setInterval')
   const pipe = output(false, 80)

@@ -80,8 +80,8 @@ class ProgressLine implements Progress {
 
   #draw(): void {
     const state = { ...this.#options, total: this.#total, count: this.#count, ms: performance.now() - this.#startMs }
-    // Leave the last column empty, because a full line wraps on some terminals.
-    this.#output.write(clearLine + progressText(state).slice(0, (this.#output.columns ?? 80) - 1))
+    // Leave the last column empty, because a full line wraps on some terminals. A terminal of unknown size has 0 columns.
+    this.#output.write(clearLine + progressText(state).slice(0, (this.#output.columns || 80) - 1))
   }
 }
 
