@@ -103,7 +103,7 @@ const access = {
 
 // biome-ignore format: one row for each error
 const administration = {
-  Unhealthy: ['No', 'The membership change would leave too few connected voters', `First start or remove the member that is down. ${runbook('Member down')}`],
+  Unhealthy: ['No', 'The membership change would leave too few connected voters', `If a member has just started, repeat the request after five seconds. Otherwise first start or remove the member that is down. ${runbook('Member down')}`],
   MemberNotEnoughStarted: ['No', 'The change would leave too few voters that have ever started', 'Start or remove the member that was added last'],
   QuorumAtRisk: ['No', "The controller's guard finds too few healthy voters", runbook('Quorum at risk')],
   MembersChanged: ['No', 'Another membership change came first', 'List the members, and decide again'],
