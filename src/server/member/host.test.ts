@@ -62,9 +62,10 @@ class Group implements AsyncDisposable {
         isRemoved: () => false,
         members: () => [],
         versions: () => ({}),
-        // A starting member waits while a voter lacks this call.
+        // A member asks a voter for its release at the start, and for its history before it installs a snapshot.
         rpc: serveCalls({
           fitSettings: () => ({ isEnabled: false, quotaBytes: 0, heapBytes: 0, processBytes: 0, valueCacheBytes: 0 }),
+          historyEvidence: (request) => this.source.member.history.comparison.readings.readEvidence(request),
         }),
       },
     })
