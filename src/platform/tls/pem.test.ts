@@ -95,7 +95,7 @@ test('a comment in any encoding hides no block', () => {
     utf16('\ufeff# Müller\r\n'),
   ]
   for (const comment of comments) {
-    const file = Buffer.concat([Buffer.from(pair.cert), comment, Buffer.from(two.cert), comment])
+    const file = Buffer.concat([comment, Buffer.from(pair.cert), comment, Buffer.from(two.cert), comment])
     assert.equal(pemProblem(file, 'certificate'), undefined)
     assert.equal(certificatesIn(normalizePem(file)).length, 2)
     createSecureContext({

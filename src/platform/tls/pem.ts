@@ -23,22 +23,28 @@ const contentStart = /-----BEGIN|M[A-Za-z0-9+/]{39}|30[\da-f]{70}/g
 const mixedEncodings =
   'is wholly or partly in UTF-16 without a leading byte order mark, or mixes encodings: save all of it as UTF-8'
 
-const textOf = (file: Buffer | string): string => (typeof file === 'string' ? file : decodeKeyFile(file))
+const countBlocks = (text: string): number => text.match(contentStart)?.length ?? 0
+
+/** A byte order mark may belong only to a comment that PowerShell has written in front of the blocks. */
+export function pemText(file: Buffer | string): string {
+  if (typeof file === 'string') return file
+  const text = decodeKeyFile(file)
+  return countBlocks(text) > 0 ? text : file.toString()
+}
 
 /**
  * True if the text lacks a block that the bytes have. PowerShell's `>>`, for example, appends UTF-16 to a file in UTF-8, and the appended
  * CA or revocation list would then be skipped like a comment.
  */
 function hasHiddenBlock(file: Buffer | string): boolean {
-  const count = (text: string): number => text.match(contentStart)?.length ?? 0
-  return count(file.toString('latin1').replaceAll('\0', '')) > count(textOf(file))
+  return countBlocks(file.toString('latin1').replaceAll('\0', '')) > countBlocks(pemText(file))
 }
 
 /** Describes why a block of the file cannot be decoded, as a phrase to follow the file's name. Only a comment may have invalid bytes. */
 export function encodingProblem(file: Buffer | string): string | undefined {
   if (hasHiddenBlock(file)) return mixedEncodings
   const hasInvalidBytes = (text: string): boolean => text.includes('\ufffd')
-  const parts = hasInvalidBytes(textOf(file)) ? splitBlocks(textOf(file)) : []
+  const parts = hasInvalidBytes(pemText(file)) ? splitBlocks(pemText(file)) : []
   const block = parts.find(({ label, bytes, text }) => label !== undefined && !bytes && hasInvalidBytes(text))
   return block && `has invalid bytes in the block at line ${block.line}: remove them, or convert the file to UTF-8`
 }
@@ -52,7 +58,7 @@ export function encodingProblem(file: Buffer | string): string | undefined {
 export function readPem(file: Buffer | string): PemPart[] {
   const problem = encodingProblem(file)
   if (problem !== undefined) throw new EncodingError(`the file ${problem}`)
-  return splitBlocks(textOf(file))
+  return splitBlocks(pemText(file))
 }
 
 function splitBlocks(text: string): PemPart[] {
@@ -122,7 +128,7 @@ export function normalizePem(file: Buffer): Buffer {
 export function pemProblem(file: Buffer, kind: PemKind): string | undefined {
   const problem = encodingProblem(file)
   if (problem !== undefined) return problem
-  const parts = splitBlocks(textOf(file))
+  const parts = splitBlocks(pemText(file))
   const labels = parts.flatMap(({ label }) => label ?? [])
   const isEncrypted =
     labels.includes('ENCRYPTED PRIVATE KEY') || parts.some(({ text }) => text.includes(encryptionHeader))
@@ -149,7 +155,7 @@ export function certificatesIn(file: Buffer | string): X509Certificate[] {
 
 /** True if the file ends inside a block. */
 export function hasOpenBlock(file: Buffer): boolean {
-  return removeComments(splitBlocks(textOf(file)).at(-1)?.text ?? '').includes('-----BEGIN ')
+  return removeComments(splitBlocks(pemText(file)).at(-1)?.text ?? '').includes('-----BEGIN ')
 }
 
 /** Returns the `PemKind` of a block's label, or else the label in lower case. */

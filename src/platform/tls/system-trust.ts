@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { rootCertificates } from 'node:tls'
-import { decodeKeyFile, EncodingError } from '../../base/decode-text.ts'
+import { EncodingError } from '../../base/decode-text.ts'
 import { errorCode, isResourceShortage } from '../io/files.ts'
-import { encodingProblem } from './pem.ts'
+import { encodingProblem, pemText } from './pem.ts'
 import { TrustStore } from './trust-store.ts'
 
 export interface SystemLocations {
@@ -54,7 +54,7 @@ export function readSystemTrust(locations: SystemLocations, env: NodeJS.ProcessE
     .flatMap(listFiles)
     .flatMap(readFile)
     .filter((file) => encodingProblem(file) === undefined)
-  const found = [bundle, ...listed.map(decodeKeyFile)].join('\n')
+  const found = [bundle, ...listed.map(pemText)].join('\n')
   const isConfigured = Boolean(SSL_CERT_FILE || SSL_CERT_DIR) || found.includes('CERTIFICATE-----')
   const extra = [NODE_EXTRA_CA_CERTS, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH].flatMap((path) => (path ? readText(path) : []))
   return new TrustStore([found, ...extra, ...(isConfigured ? [] : rootCertificates)].join('\n'))
@@ -72,7 +72,7 @@ function readText(path: string): string[] {
   const files = readFile(path)
   const [problem] = files.map(encodingProblem)
   if (problem !== undefined) throw new EncodingError(`the CA file ${path} ${problem}`)
-  return files.map(decodeKeyFile)
+  return files.map(pemText)
 }
 
 function readFile(path: string): Buffer[] {
