@@ -1,5 +1,5 @@
 /** `lock`: holds a named lock until interrupted, or while a program runs. */
-import { errorMessage } from '../../base/error-message.ts'
+import { causeMessage } from '../../base/error-message.ts'
 import { type Grant, runOnce, unwrap } from '../../client/exclusive.ts'
 import { getRequest } from '../../client/kv-messages.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
@@ -52,7 +52,7 @@ that it has started then get SIGTERM, and the command exits with 1 once the prog
     )
     const code = unwrap(result)
     if (loss !== undefined && program.length > 0 && !context.isKeptRunning) {
-      const message = `the lock was lost before ${program[0]} had finished (exit status ${code}): ${errorMessage(loss.cause)}`
+      const message = `the lock was lost before ${program[0]} had finished (exit status ${code}): ${causeMessage(loss.cause)}`
       throw new Failure(ExitCode.Error, message, { cause: loss })
     }
     if (code !== 0) throw new Failure(code, `exit status ${code}`)

@@ -89,8 +89,9 @@ test('a script is stopped when no member renews its lease', { skip: fullFormOnly
   const run = await runScript(t, single, '--ttl=5')
   single.member(0).pause()
   t.after(() => single.member(0).resume())
-  const { status, stdout } = await run.ended()
+  const { status, stdout, stderr } = await run.ended()
   assert.deepEqual([status, stdout], [1, ''])
+  assert.match(stderr, /the lock was lost .*: no response to lease renewals/)
 })
 
 test('a killed leader and a rolling restart do not stop a script', { skip: fullFormOnly }, async (t) => {
