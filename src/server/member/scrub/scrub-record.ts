@@ -4,7 +4,6 @@
  * so it is not synced.
  *
  *   | completedMs doublele | lastTable doublele | owedScrubs u8, unless it is 0 | crc32c u32le |
- *
  */
 import { join } from 'node:path'
 import { crc32c } from '../../../base/crc32c.ts'

@@ -26,6 +26,8 @@ export class FetchServer {
   readonly #settings: TierSettings
   readonly #ports: TierPorts
   readonly #peers: PeerView
+  /** The index in each member's latest request, which can show its progress sooner than its next status. */
+  readonly #fetchedAfter = new Map<MemberId, Index>()
   readonly #deliveries = new Map<MemberId, Delivery>()
 
   constructor(settings: TierSettings, ports: TierPorts, peers: PeerView) {
@@ -38,6 +40,7 @@ export class FetchServer {
   serve(to: MemberId, after: Index): void {
     const { committed } = this.#ports
     const { ticks } = this.#peers
+    this.#fetchedAfter.set(to, after)
     const previous = this.#deliveries.get(to)
     const repeated = previous?.after === after ? previous : undefined
     if (repeated !== undefined && ticks < repeated.repeatTick) return
@@ -63,7 +66,7 @@ export class FetchServer {
     const status = this.#peers.statuses.get(id)
     const isSilent = this.#peers.ticks - (status?.atTick ?? 0) > this.#silenceTicks
     return {
-      match: status?.durableIndex ?? 0,
+      match: Math.max(status?.durableIndex ?? 0, this.#fetchedAfter.get(id) ?? 0),
       lastIndex: this.#ports.committed.durableIndex(),
       isFetching: status?.aheadOfRegion === true && !isSilent,
     }

@@ -19,7 +19,6 @@ export interface LastStatus extends MemberStatus {
  * What this member knows about the others from their announcements and statuses. It is used for routing, for choosing a
  * region leader, for choosing a member to fetch entries from, and for status output. Safety depends on it only
  * after a disk has lost synced writes: see `abstention.ts`.
- *
  */
 export class PeerView {
   readonly announcements = new Map<RegionId, LastAnnouncement>()
