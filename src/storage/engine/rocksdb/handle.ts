@@ -192,8 +192,8 @@ export class RocksDbHandle {
   }
 
   /**
-   * @param how.failed true if calls may never return; if any is in flight, the database stays open until the process
-   * exits
+   * @param how.failed true if calls may never return; if one is still in flight after `failedCloseMs`, the database stays
+   * open until the process exits
    */
   close(how: { readonly failed: boolean } = { failed: false }): Promise<void> {
     this.#closed ??= this.#close(how)
@@ -205,8 +205,10 @@ export class RocksDbHandle {
     const ended = [...this.#cursors].map((cursor) => cursor.end())
     this.#state = 'closing'
     await Promise.all(ended)
+    const waitFor = (work: Promise<void>): Promise<void> =>
+      failed ? Promise.race([work, pause(failedCloseMs, undefined, { ref: false })]) : work
+    if (this.#running > 0) await waitFor(new Promise<void>((resolve) => (this.#idle = resolve)))
     if (this.#running > 0 && failed) return
-    if (this.#running > 0) await new Promise<void>((resolve) => (this.#idle = resolve))
     assert(
       this.#cursors.size === 0 && this.#running === 0,
       'no cursor or call is active when the database is closed',
@@ -221,7 +223,7 @@ export class RocksDbHandle {
       this.#state = 'closed'
       this.#pin?.release()
     })
-    await (failed ? Promise.race([done, pause(failedCloseMs, undefined, { ref: false })]) : done)
+    await waitFor(done)
   }
 
   #withOrdinaryPath(error: unknown): unknown {
