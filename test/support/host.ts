@@ -51,6 +51,7 @@ export function hostOptions({ config, ...options }: HostInTest): HostOptions {
       autoRepair: true,
       leaderPriority: 1,
       avoidSlowMembers: true,
+      earlyCommit: true,
       compactionBatchLimit: 1000,
       compactionSleepMs: 10,
       maxRequestBytes: 1_572_864,

@@ -112,6 +112,8 @@ export interface RaftConfig {
    * if the application checks heartbeats before this member may respond to them, as regions do.
    */
   readonly readsConfirmLeader?: boolean
+  /** Lets followers commit entries before the leader reports the commit; see `early-commit.ts`. Default false. */
+  readonly earlyCommit?: boolean
   /** Makes a follower drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean
   /** Enables the fast path. It opens once all members have it enabled. */

@@ -46,6 +46,7 @@ export interface Config {
   readonly autoDisarmNoSpace: boolean
   readonly compactToFit: Values['compact-to-fit']
   readonly avoidSlowMembers: boolean
+  readonly earlyCommit: boolean
   readonly leaderPriority: number
   readonly autoRepair: boolean
   readonly maxTxnOps: number
@@ -215,6 +216,7 @@ function memberSettings(values: Values, warn: Warn) {
   return {
     name: values.name,
     avoidSlowMembers: values['avoid-slow-members'],
+    earlyCommit: true,
     leaderPriority: resolveLeaderPriority(values, warn),
     dataDir: resolveDataDir(values),
     walDir: values['wal-dir'],

@@ -33,6 +33,8 @@ export interface MemberConfig {
   readonly initialElectionTickAdvance: boolean
   readonly leaderPriority: number
   readonly avoidSlowMembers: boolean
+  /** True if followers may commit entries before the leader reports the commit; see `early-commit.ts`. */
+  readonly earlyCommit: boolean
   readonly strictReconfigCheck: boolean
   readonly maxLearners: number
   /** True if a controller manages membership. Changes then go through the leader and its quorum guard. */

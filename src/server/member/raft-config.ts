@@ -38,6 +38,7 @@ export function raftConfig(
     maxInflightMessages: limits.inflightMessages.bound,
     maxInflightBytes: memoryBudget.boundOf('inflightBytes'),
     preVote: config.preVote,
+    earlyCommit: config.earlyCommit,
     fastPath: fastPathOptions(options, peers, machine),
     random: (n) => entropy.below(n),
     logEvent: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
