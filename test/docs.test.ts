@@ -8,7 +8,7 @@ import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
-import { startupExitCodes } from '../src/server/member/start/startup-error.ts'
+import { startupExitCodes } from '../src/server/member/directory/startup-error.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
 import { releases } from './support/releases.ts'
 

@@ -188,8 +188,9 @@ const assembly = [
   'services',
 ]
 const memberOrder = [
-  ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'identity', 'start', 'history', 'scrub'],
-  ...['background', 'access', 'availability', 'members', 'placement', 'leases', 'quotas', 'requests'],
+  ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'identity', 'directory', 'start'],
+  ...['history', 'scrub', 'truncation', 'space', 'background'],
+  ...['access', 'availability', 'members', 'placement', 'leases', 'quotas', 'requests'],
   ...['assembly', 'repair', 'supervisor', 'host'],
 ]
 

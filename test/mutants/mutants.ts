@@ -67,7 +67,7 @@ export const mutants: readonly Mutant[] = [
     'the oldest snapshots are kept': ['older.pop()', 'older.shift()'],
     'the new snapshot is deleted': ['name !== newest', 'true'],
   }),
-  ...mutate('server/member/background/log-truncator.ts', {
+  ...mutate('server/member/truncation/log-truncator.ts', {
     'a marker does not wait for a flush': ['memtables?.track() ?? ', ''],
     'waiting markers have no bound': ['waitingLogFactor * this.#bytesMax', 'Infinity'],
     'a requested marker is not flushed': ["{ flush = 'now' }", "{ flush = 'none' }"],
@@ -272,7 +272,7 @@ export const mutants: readonly Mutant[] = [
       'this.#inlineCost += cost',
     ],
   }),
-  ...mutate('server/member/background/log-retention.ts', {
+  ...mutate('server/member/truncation/log-retention.ts', {
     'the first retained entry is released': ['forMembers - 1', 'forMembers'],
     'the kept log ignores the free space': ['Math.min(bytes, this.#roomBytes)', 'bytes'],
     'the first entry on disk does not count': ['<= index + 1', '<= index'],

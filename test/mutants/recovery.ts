@@ -71,7 +71,7 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
   ['a member without a state doubts an empty peer for good', emptyPeers, 'isEmpty(evidence)', 'true', emptyPeers],
   ['rule 7: a lost row counts as another history', 'history/readings', 'hasLostRows(loadFailure)', 'false', 'open-state'],
   ['rule 10: an unreadable log exits the member', 'supervisor/unreadable-log', '!isLogUnreadable(error)', 'true', readError],
-  ['rule 10: a damaged leader withholds its log', 'background/log-retention', 'isOnlySource?.()', 'false', running],
+  ['rule 10: a damaged leader withholds its log', 'truncation/log-retention', 'isOnlySource?.()', 'false', running],
   ['directories: a record is ignored', 'identity/claims', 'contradicts(own, peer) || contradicts(peer, own)', 'false', directoryCheck],
   ['directories: only one side sees a contradiction', 'identity/claims', ' || contradicts(peer, own)) return', ') return', claims],
   ['directories: a quorum exits without being outnumbered', 'identity/claims', 'joined.length > voterCount', 'joined.length >= voterCount', claims],

@@ -36,8 +36,9 @@ export const rows = [
       'src/storage/',
       ...below(
         'src/server/member',
-        'background/log-truncator',
+        'truncation/log-truncator',
         'condition/',
+        'directory/',
         'loop/',
         'repair/',
         'scrub/',

@@ -73,7 +73,7 @@ export const stages = {
       'src/server/member/start/force-record.test.ts',
       'src/server/member/start/restore-backup.test.ts',
       'src/server/member/start/restore-procedures.test.ts',
-      'src/server/member/start/startup-error.test.ts',
+      'src/server/member/directory/startup-error.test.ts',
       'src/server/member/state/every-command.test.ts',
       'src/server/member/state/state-machine-restart.test.ts',
       'src/server/member/supervisor/',

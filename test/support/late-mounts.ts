@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
-import { exitCodeForError } from '../../src/server/member/start/startup-error.ts'
+import { exitCodeForError } from '../../src/server/member/directory/startup-error.ts'
 import { type TestHost, until } from './host-cluster.ts'
 
 /** The member then finds what it wrote before the last `mount`. */

@@ -8,7 +8,7 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { watchCgroupMemoryLimit } from '../../platform/io/cgroup-memory.ts'
-import type { MemoryLimits } from '../member/background/memory-budget.ts'
+import type { MemoryLimits } from '../member/space/memory-budget.ts'
 
 const MiB = 1024 * 1024
 /** The minimum memory to leave outside the heap, for the value cache and RocksDB. */

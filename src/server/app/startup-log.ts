@@ -10,10 +10,10 @@ import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
 import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
-import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/background/memory-budget.ts'
+import { exitCodeForError, isDataLost, isUnknownFormat, startupExitCodes } from '../member/directory/startup-error.ts'
 import { WrongDirectory } from '../member/identity/wrong-directory.ts'
 import { adviceFor, RepairImpossible, replacementAdvice } from '../member/repair/status.ts'
-import { exitCodeForError, isDataLost, isUnknownFormat, startupExitCodes } from '../member/start/startup-error.ts'
+import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/space/memory-budget.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
 export function logStart({ log: { format }, effective }: Config, logger: Logger): void {

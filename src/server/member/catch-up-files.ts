@@ -7,8 +7,8 @@ import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { Wal } from '../../storage/wal/wal.ts'
 import { memberNames, walDirectory } from './data-files.ts'
+import { deleteKeptLog } from './directory/full-disk.ts'
 import { measure } from './kept-data.ts'
-import { deleteKeptLog } from './start/full-disk.ts'
 
 /**
  * Returns the space that `deleteCatchUpFiles` would free.

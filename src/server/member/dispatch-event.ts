@@ -1,12 +1,12 @@
 import { unreachable } from '../../base/assert.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { isStateDamage } from '../../storage/engine/damage.ts'
-import type { LogTruncator } from './background/log-truncator.ts'
 import type { MemberEvent } from './events.ts'
 import type { Member } from './member.ts'
 import type { MemberObserver } from './observer.ts'
 import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
 import type { EntrySpans } from './tracing/entry-spans.ts'
+import type { LogTruncator } from './truncation/log-truncator.ts'
 
 interface Receivers {
   readonly member: Member

@@ -2,10 +2,10 @@ import { test } from 'node:test'
 import { startHosts, until } from '../../../test/support/host-cluster.ts'
 import { Clients } from '../../resources/clients.ts'
 import { AvailabilityMonitor } from './availability/monitor.ts'
-import { FitCompactor } from './background/fit-compactor.ts'
-import { SpaceQuota } from './background/space-quota.ts'
 import { HistoryCheck } from './history/history-check.ts'
 import { WriteAdmission } from './loop/write-admission.ts'
+import { FitCompactor } from './space/fit-compactor.ts'
+import { SpaceQuota } from './space/space-quota.ts'
 import { CatchUpPins } from './transfer/catch-up.ts'
 
 // The unit tests of these parts call the methods themselves.

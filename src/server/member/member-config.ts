@@ -1,6 +1,6 @@
 /** A member's configuration, and the timeouts that follow from it. */
-import type { AutoCompaction } from './background/auto-compactor.ts'
-import type { MemoryLimits } from './background/memory-budget.ts'
+import type { AutoCompaction } from './space/auto-compactor.ts'
+import type { MemoryLimits } from './space/memory-budget.ts'
 import type { TraceKeys } from './tracing/request-attributes.ts'
 
 /** `if-new` applies only to a store that was founded empty by a release that has this setting. */

@@ -8,11 +8,11 @@ import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { openEngine } from '../../storage/engine/open.ts'
 import type { WalOptions } from '../../storage/wal/wal.ts'
-import { compactionPace } from './background/compaction-pace.ts'
-import { MemoryBudget, noMemoryLimits } from './background/memory-budget.ts'
+import type { DataDirectory } from './directory/data-directory.ts'
 import type { MemberConfig } from './member-config.ts'
 import type { MemberObserver } from './observer.ts'
-import type { DataDirectory } from './start/data-directory.ts'
+import { compactionPace } from './space/compaction-pace.ts'
+import { MemoryBudget, noMemoryLimits } from './space/memory-budget.ts'
 
 /**
  * How long a small batch of applied rows waits for more before it is written to the engine. Until then the rows are

@@ -1,8 +1,8 @@
 /** A simulated machine: a disk, the member's process, and a supervisor that restarts the process whenever it exits. */
 import type { Files } from '../../../src/platform/io/files.ts'
+import type { InitialMember } from '../../../src/server/member/directory/bootstrap.ts'
 import type { HostOptions } from '../../../src/server/member/host.ts'
 import type { Member } from '../../../src/server/member/member.ts'
-import type { InitialMember } from '../../../src/server/member/start/bootstrap.ts'
 import type { EngineKind } from '../../../src/storage/engine/open.ts'
 import type { Random } from '../../support/random.ts'
 import type { Stop } from '../../support/simulated/disk.ts'

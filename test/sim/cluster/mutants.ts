@@ -153,7 +153,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'log-in-memory-without-bound': [
     patch(
-      'server/member/background/log-truncator.ts',
+      'server/member/truncation/log-truncator.ts',
       'bytes >= this.#bytesMax',
       'bytes >= (BROKEN ? Infinity : this.#bytesMax)',
     ),
@@ -186,7 +186,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'alarm-stays-after-compaction': [
-    patch('server/member/background/space-quota.ts', 'this.#spaceFreedMs ??=', 'if (!BROKEN) this.#spaceFreedMs ??='),
+    patch('server/member/space/space-quota.ts', 'this.#spaceFreedMs ??=', 'if (!BROKEN) this.#spaceFreedMs ??='),
   ],
   'forced-cluster-drops-its-tail': [
     patch(

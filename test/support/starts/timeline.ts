@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { errorMessage } from '../../../src/base/error-message.ts'
 import { createLoggerTo } from '../../../src/platform/telemetry/log.ts'
-import { exitCodeForError } from '../../../src/server/member/start/startup-error.ts'
+import { exitCodeForError } from '../../../src/server/member/directory/startup-error.ts'
 import { withDeadline } from '../deadline.ts'
 import { SimulatedClock } from '../simulated/clock.ts'
 

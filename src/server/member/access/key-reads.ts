@@ -12,9 +12,9 @@ import type {
   TxnResult,
 } from '../../../state/mvcc/types/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
-import type { MemoryGuard } from '../background/memory-guard.ts'
-import type { MemoryWaits } from '../background/memory-waits.ts'
 import type { MemberParts } from '../member-parts.ts'
+import type { MemoryGuard } from '../space/memory-guard.ts'
+import type { MemoryWaits } from '../space/memory-waits.ts'
 import { type HeapEstimate, rangeHeapBytes, txnHeapBytes } from '../state/request-memory.ts'
 import type { RequestSpans } from '../state/request-spans.ts'
 import type { StateMachine } from '../state/state-machine.ts'

@@ -6,7 +6,7 @@ import { type EntryId, isConfChange } from '../../../consensus/raft/entry.ts'
 import type { HardState } from '../../../consensus/raft/storage.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { OpenedWal } from '../../../storage/wal/wal.ts'
-import { bootstrapIndex } from '../start/bootstrap.ts'
+import { bootstrapIndex } from '../directory/bootstrap.ts'
 import type { PeerReport } from './calls.ts'
 
 export type OwnLog = Pick<OpenedWal, 'hardState' | 'snapshot' | 'entries' | 'needsFastPath'>

@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
-import { StartupError } from '../start/startup-error.ts'
+import { StartupError } from '../directory/startup-error.ts'
 
 /** FUSE and NFS keep a deleted file under such a name while it is open, so `rm -r` leaves its directories in place. */
 const deletedName = /^\.(fuse_hidden|nfs)[0-9a-f]+$/

@@ -13,10 +13,10 @@ import type { Log } from '../../../consensus/raft/log.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { memberNames } from '../data-files.ts'
+import { StartupError } from '../directory/startup-error.ts'
 import type { StartOptions } from '../start-options.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { StartConfig } from './prepare-start.ts'
-import { StartupError } from './startup-error.ts'
 import { type OwnUrls, usesRegisteredUrl } from './survey.ts'
 
 interface RecordOptions extends Pick<StartOptions, 'files' | 'directory' | 'logger'> {

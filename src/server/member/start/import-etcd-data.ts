@@ -9,7 +9,7 @@ import { filterConfiguredMembers } from '../../../storage/etcd-files/configurati
 import { type EtcdLog, etcdLogFiles, readEtcdLog } from '../../../storage/etcd-files/etcd-wal.ts'
 import { V2KeyFinder } from '../../../storage/etcd-files/v2-keys.ts'
 import { etcdDatabasePath } from '../data-files.ts'
-import { type FirstWrite, type MemberIdentity, writeInitialState } from './bootstrap.ts'
+import { type FirstWrite, type MemberIdentity, writeInitialState } from '../directory/bootstrap.ts'
 import { copyState } from './import-backup.ts'
 
 /** The files that etcd left in the data directory. */

@@ -7,7 +7,7 @@ import type { Files } from '../../../platform/io/files.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { etcdLogFiles } from '../../../storage/etcd-files/etcd-wal.ts'
 import { etcdDatabasePath, walDirectory } from '../data-files.ts'
-import type { DataDirectory } from './data-directory.ts'
+import type { DataDirectory } from '../directory/data-directory.ts'
 import type { EtcdData } from './import-etcd-data.ts'
 
 /**

@@ -18,9 +18,9 @@ import { type EngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { listSegments } from '../../../storage/wal/reader.ts'
 import { Wal, type WalOptions } from '../../../storage/wal/wal.ts'
 import { walNames } from '../data-files.ts'
+import { encodeIdentity, type FirstWrite, type MemberIdentity } from '../directory/bootstrap.ts'
 import { removeDirectoryFile } from '../identity/directory-file.ts'
 import { buildNextState, moveCurrentStateAside, swapInNextState } from '../transfer/incoming-state.ts'
-import { encodeIdentity, type FirstWrite, type MemberIdentity } from './bootstrap.ts'
 
 /** The initial contents of the WAL. There is no `firstWrite` for a member that receives everything from the leader. */
 export interface InitialLog extends MemberIdentity {

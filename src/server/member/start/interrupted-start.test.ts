@@ -6,8 +6,8 @@ import type { Files } from '../../../platform/io/files.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
+import type { DataDirectory } from '../directory/data-directory.ts'
 import { hasWalMarkerKey } from '../transfer/incoming-state.ts'
-import type { DataDirectory } from './data-directory.ts'
 import { rejectMissingWal } from './interrupted-start.ts'
 
 interface State {

@@ -9,10 +9,10 @@ import { RowCounter, readApplied } from '../../../storage/engine/applied.ts'
 import { detectEngineKind, openEngine } from '../../../storage/engine/open.ts'
 import { listSegments, readLog } from '../../../storage/wal/reader.ts'
 import { stateDirectories } from '../data-files.ts'
+import { bootstrapIndex } from '../directory/bootstrap.ts'
+import type { DataDirectory } from '../directory/data-directory.ts'
+import { StartupError } from '../directory/startup-error.ts'
 import { hasWalMarkerKey } from '../transfer/incoming-state.ts'
-import { bootstrapIndex } from './bootstrap.ts'
-import type { DataDirectory } from './data-directory.ts'
-import { StartupError } from './startup-error.ts'
 
 /** A WAL with only its first write and the zeros after it is smaller than this. */
 export const maxInitialWalBytes = 1 << 20

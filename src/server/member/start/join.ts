@@ -23,11 +23,11 @@ import { Membership, type NewMember } from '../../../state/cluster/membership.ts
 import { isCompatibleWithCluster, parseVersion } from '../../../state/cluster/versions.ts'
 import { appliedKey, encodeApplied, RowCounter } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import type { InitialMember, MemberIdentity } from './bootstrap.ts'
+import type { InitialMember, MemberIdentity } from '../directory/bootstrap.ts'
+import { StartupError } from '../directory/startup-error.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import type { InitialLog } from './initialize-member.ts'
 import { judgeRelease, logOldVoter, oldReleaseRetryMs, type Voter } from './old-release.ts'
-import { StartupError } from './startup-error.ts'
 import { listMembers, type PeerMemberList, peerRequestTimeoutMs, rejectIfDataLost } from './survey.ts'
 
 export interface JoinOptions {

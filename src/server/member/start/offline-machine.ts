@@ -1,5 +1,5 @@
+import { rejectOlderServer } from '../directory/startup-error.ts'
 import { StateMachine, type StateMachineOptions } from '../state/state-machine.ts'
-import { rejectOlderServer } from './startup-error.ts'
 
 /**
  * Opens a state machine without a member. No request waits for its entries, and its Raft configuration never changes.

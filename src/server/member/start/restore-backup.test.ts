@@ -33,8 +33,8 @@ import { openEngine } from '../../../storage/engine/open.ts'
 import { BoltWriter } from '../../../storage/etcd-files/bolt/writer.ts'
 import { SnapshotFile } from '../../../storage/etcd-files/snapshot-file.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
-import { decodeIdentity, loadRaftLog } from './bootstrap.ts'
-import { lockDataDirectory } from './data-directory.ts'
+import { decodeIdentity, loadRaftLog } from '../directory/bootstrap.ts'
+import { lockDataDirectory } from '../directory/data-directory.ts'
 import { type RestoreOptions, restoreBackup } from './restore-backup.ts'
 
 const members = [

@@ -20,7 +20,7 @@ import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { dataNames, memberDirectory, walDirectory } from '../data-files.ts'
-import { bootstrapEngine, type InitialMember, type MemberIdentity } from './bootstrap.ts'
+import { bootstrapEngine, type InitialMember, type MemberIdentity } from '../directory/bootstrap.ts'
 import { chooseSkip, importBackup } from './import-backup.ts'
 import { initializeMember } from './initialize-member.ts'
 import {

@@ -11,10 +11,10 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { EtcdDatabase } from '../../../state/etcd-database/database.ts'
 import type { EngineKind } from '../../../storage/engine/open.ts'
 import { Wal } from '../../../storage/wal/wal.ts'
+import { lockDataDirectory } from '../directory/data-directory.ts'
+import { isDataLost } from '../directory/startup-error.ts'
 import type { Host } from '../host.ts'
-import { lockDataDirectory } from './data-directory.ts'
 import { restoreBackup } from './restore-backup.ts'
-import { isDataLost } from './startup-error.ts'
 
 /** Holds the same backup as restored for `etcd`, `rocksdb` and `memory`. */
 const restored = testDirectory({ after })

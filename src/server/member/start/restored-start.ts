@@ -7,8 +7,8 @@
 import type { ConditionResponse } from '../../../generated/keelson/repair.ts'
 import { isKind } from '../../../state/cluster/origin.ts'
 import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
+import { bootstrapIndex } from '../directory/bootstrap.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-import { bootstrapIndex } from './bootstrap.ts'
 
 /** `startRevision` is 0 if the member was not restored, or does not know that revision. */
 export type RestoredStart = Pick<ConditionResponse, 'startRevision' | 'skippedRevisions'>

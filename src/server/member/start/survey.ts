@@ -24,11 +24,11 @@ import { lookupAll } from '../../../platform/io/dns/lookup.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
+import type { MemberIdentity } from '../directory/bootstrap.ts'
+import { StartupError } from '../directory/startup-error.ts'
 import { readCondition } from '../peers/queries.ts'
-import type { MemberIdentity } from './bootstrap.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import { hasOtherSkip, type RestoredStart } from './restored-start.ts'
-import { StartupError } from './startup-error.ts'
 import { judgeStart, type StartFacts, type StartVerdict, unsetUrl } from './verdicts.ts'
 
 const requestTimeoutMs = 2_000

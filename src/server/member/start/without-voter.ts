@@ -7,8 +7,8 @@ import type { Files } from '../../../platform/io/files.ts'
 import { decodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { readLog } from '../../../storage/wal/reader.ts'
 import { stateDirectories } from '../data-files.ts'
-import { bootstrapIndex } from './bootstrap.ts'
-import type { DataDirectory } from './data-directory.ts'
+import { bootstrapIndex } from '../directory/bootstrap.ts'
+import type { DataDirectory } from '../directory/data-directory.ts'
 import { inspectState } from './interrupted-start.ts'
 
 /** True if the imported cluster consists of one learner. Call it only if etcd's files are still in the directory. */

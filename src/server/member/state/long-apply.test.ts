@@ -6,8 +6,8 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
+import { bootstrapEngine } from '../directory/bootstrap.ts'
 import { DiskStallDetector } from '../loop/disk-stall-detector.ts'
-import { bootstrapEngine } from '../start/bootstrap.ts'
 
 test('a CPU-bound delete of many keys is not mistaken for a disk stall', async () => {
   const engine = await openEngine({ kind: 'memory', directory: '/state', files: new SimulatedDisk(1).start() })

@@ -7,7 +7,7 @@ import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import { encodeVersion } from '../../../state/cluster/protocol-level.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { bootstrapEngine } from '../start/bootstrap.ts'
+import { bootstrapEngine } from '../directory/bootstrap.ts'
 
 type Asked = CommandHeader | undefined
 

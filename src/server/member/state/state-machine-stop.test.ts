@@ -6,7 +6,7 @@ import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { Command } from '../../../generated/keelson/raft.ts'
 import { openEngine } from '../../../storage/engine/open.ts'
-import { bootstrapEngine } from '../start/bootstrap.ts'
+import { bootstrapEngine } from '../directory/bootstrap.ts'
 
 for (const { name, blockMs, willReopen, isWritten, failures } of [
   { name: 'writes an index checkpoint', blockMs: 1_000, willReopen: true, isWritten: true, failures: [] },

@@ -5,6 +5,7 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { adoptedPrefix } from '../../../state/cluster/directories.ts'
 import type { Divergence } from '../condition/transitions.ts'
+import { hasNeverParticipated } from '../directory/bootstrap.ts'
 import { isEmpty } from '../history/evidence.ts'
 import {
   type Claims,
@@ -18,7 +19,6 @@ import type { DirectoryFile } from '../identity/directory-file.ts'
 import type { DirectoryFacts } from '../identity/own-directory.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { Member } from '../member.ts'
-import { hasNeverParticipated } from '../start/bootstrap.ts'
 
 /** A rejected peer redials about every second, so one that is silent for this long has stopped. */
 const rejectionLifetimeMs = 5_000

@@ -10,7 +10,7 @@ import type { Entropy } from '../../../platform/io/entropy.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { memberNames } from '../data-files.ts'
-import { deleteKeptLogIfDiskIsFull } from '../start/full-disk.ts'
+import { deleteKeptLogIfDiskIsFull } from '../directory/full-disk.ts'
 
 const intervalMs = 2_000
 const chunkBytes = 1024 * 1024

@@ -2,7 +2,7 @@ import { assert, defined } from '../../../base/assert.ts'
 import type { BoundAddress } from '../../../consensus/peer/peer-server.ts'
 import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import { supportedLevel } from '../../../state/cluster/protocol-level.ts'
-import type { MemberIdentity } from '../start/bootstrap.ts'
+import type { MemberIdentity } from '../directory/bootstrap.ts'
 import type { HostOptions } from './options.ts'
 import { Peers, type PeersOptions } from './peers.ts'
 

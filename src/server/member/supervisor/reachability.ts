@@ -11,7 +11,7 @@ import { hexId } from '../../../base/bytes.ts'
 import { hasHostName } from '../../../consensus/peer/peer-url.ts'
 import { canonicalUrl } from '../../../platform/io/canonical-url.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { InitialMember } from '../start/bootstrap.ts'
+import type { InitialMember } from '../directory/bootstrap.ts'
 
 /** A working peer connects within this many checks: it redials every second, and when this member connects to it. */
 const checksUntilUnreachable = 3

@@ -67,7 +67,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   'repair-leaves-gap': {
     patches: [
       before(
-        'server/member/background/log-truncator.ts',
+        'server/member/truncation/log-truncator.ts',
         'if (this.#isHeld) return bytes',
         'if (BROKEN) return entries >= snapshotCount;',
       ),

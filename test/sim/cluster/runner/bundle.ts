@@ -47,7 +47,7 @@ const smallSizes = {
   'server/member/loop/write-window.ts': { bytesMin: 4_096 },
   'server/member/repair/repair.ts': { maxRetryMs: 5_000 },
   'server/member/state/state-machine.ts': { sliceEntries: 8 },
-  'server/member/background/auto-compactor.ts': { revisionCheckMs: 4_000 },
+  'server/member/space/auto-compactor.ts': { revisionCheckMs: 4_000 },
   'storage/engine/checkpoint-file.ts': { readBytes: 2_048 },
   'storage/engine/memory/memory.ts': { maxChunkEntries: 40 },
   'storage/wal/wal.ts': { firstBufferBytes: 1_024 },

@@ -11,7 +11,7 @@
  * shrinks to nothing while anything else fills the disk.
  */
 import type { LogHistory } from '../../../storage/wal/history.ts'
-import { reservedDiskBytes } from '../start/full-disk.ts'
+import { reservedDiskBytes } from '../directory/full-disk.ts'
 
 const MiB = 1024 * 1024
 /** One segment, which is on disk in any case. */
