@@ -282,11 +282,17 @@ export class LockQueue {
     return this.#read(oldestKeyRequest(name), caller)
   }
 
-  #readPredecessor(name: string, revision: number, caller: CallContext): Promise<KeyReadResult> {
+  /**
+   * Reads the key just before the caller's, which was created at `revision`. No older key can appear after that revision, so any
+   * later state will do, and a local read saves a round trip: a key that is already deleted elsewhere only makes the caller wait
+   * until this member applies the deletion. An earlier state may lack older keys, as at a replica that has not copied them yet.
+   */
+  async #readPredecessor(name: string, revision: number, caller: CallContext): Promise<KeyReadResult> {
     const prefix = queuePrefix(name)
     const order = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.DESCEND, limit: 1 }
     const bounds = { key: prefix, rangeEnd: prefixEnd(prefix), maxCreateRevision: revision - 1 }
-    return this.#read({ ...bounds, ...order }, caller)
+    const local = await this.#read({ ...bounds, ...order, serializable: true }, caller)
+    return local.revision >= revision ? local : this.#read({ ...bounds, ...order }, caller)
   }
 
   async #read(request: RangeRequestInit, caller: CallContext): Promise<KeyReadResult> {
