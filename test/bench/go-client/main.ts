@@ -15,7 +15,7 @@ import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from '
 import { repair } from './repair.ts'
 import { type CostPlan, featureCosts, requestCost, tracingCost } from './request-cost.ts'
 import { type Figures, type Run, runIsolated, type Server, scaled } from './run.ts'
-import { acrossZones, acrossZonesAtOnce, onLoopback, type SteadyPlan, steady } from './steady.ts'
+import { acrossZones, acrossZonesAtOnce, fiveAcrossZones, onLoopback, type SteadyPlan, steady } from './steady.ts'
 import { wholeStore } from './whole-store.ts'
 import { growthRows, keys, leases, objectBytes, objects } from './workloads.ts'
 
@@ -24,11 +24,12 @@ const help = `npm run bench -- go-client [flags]
 Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
 
   steady     the everyday load's 100 requests a second on warm clusters whose members are 2 ms apart and are scraped every
-             15 s: with --enable-fast-path and without, next to the other server's default. Each pair is a round of 32 s
+             15 s. Each pair is a round of 32 s
+  steady-5   the same on five members, by default and with the slots of --enable-fast-path, next to the other server's default
   steady-at-once
-             the same with the default only, and with both servers under load at once, to compare two builds
+             steady with both servers under load at once, to compare two builds
   steady-loopback
-             steady without the distance, and only with the default
+             steady without the distance
   everyday   three members with mutual TLS, 12 MB of objects and 60 watchers: 100 requests a second for 40 s (cold),
              1,500 for 30 s (burst), 100 for 40 s (warm) and none for 15 s (idle); then new connections, and a follower
              that catches up on 50,000 puts
@@ -108,6 +109,7 @@ interface Workload {
 
 const workloads: Readonly<Record<string, Workload>> = {
   steady: { run: (name, plan) => compareSteady(name, plan, acrossZones) },
+  'steady-5': { run: (name, plan) => compareSteady(name, plan, fiveAcrossZones) },
   'steady-at-once': { run: (name, plan) => compareSteady(name, plan, acrossZonesAtOnce) },
   'steady-loopback': { run: (name, plan) => compareSteady(name, plan, onLoopback) },
   everyday: { run: (name, plan) => compare(name, plan, everyday) },

@@ -14,7 +14,6 @@ import { anonymousBytes, cpuSeconds, residentBytes } from '../subjects.ts'
 import { type Figures, MiB, type Run, type Server, scaled } from './run.ts'
 import { startTlsCluster, type TlsCluster, writeCertificates } from './tls-cluster.ts'
 
-const members = 3
 const usualRate = 100
 /** As many requests as 15 usual minutes. The usual load that follows compacts them. */
 const warmUp = { rate: 1500, seconds: 60 }
@@ -25,6 +24,7 @@ const scrapeSeconds = 15
 const prometheusHeaders = { accept: 'application/openmetrics-text;version=1.0.0', 'accept-encoding': 'gzip' }
 
 export interface SteadyPlan {
+  readonly members: number
   /** The latency in each direction between members. */
   readonly delayMs: number
   /** Keelson's flags in each setting. The other server runs with its defaults. */
@@ -33,12 +33,14 @@ export interface SteadyPlan {
   readonly isSimultaneous?: true
 }
 
-export const acrossZones: SteadyPlan = {
-  delayMs: 1,
-  settings: { 'early commit': ['--enable-fast-path'], default: [] },
+export const acrossZones: SteadyPlan = { members: 3, delayMs: 1, settings: { default: [] } }
+export const fiveAcrossZones: SteadyPlan = {
+  ...acrossZones,
+  members: 5,
+  settings: { default: [], slots: ['--enable-fast-path'] },
 }
-export const acrossZonesAtOnce: SteadyPlan = { delayMs: 1, settings: { default: [] }, isSimultaneous: true }
-export const onLoopback: SteadyPlan = { delayMs: 0, settings: { default: [] } }
+export const acrossZonesAtOnce: SteadyPlan = { ...acrossZones, isSimultaneous: true }
+export const onLoopback: SteadyPlan = { ...acrossZones, delayMs: 0 }
 
 interface Side {
   readonly cluster: TlsCluster
@@ -49,9 +51,10 @@ interface Side {
 export async function steady(
   run: Run,
   other: Server | undefined,
-  { delayMs, settings, isSimultaneous }: SteadyPlan,
+  plan: SteadyPlan,
   rounds: number,
 ): Promise<Figures[][]> {
+  const { settings, isSimultaneous } = plan
   const names = Object.keys(settings)
   const plans = Object.values(settings).map((args) => ({ server: run.server, args }))
   if (other !== undefined) plans.push({ server: other, args: [] })
@@ -60,7 +63,7 @@ export async function steady(
   let scraped: Promise<unknown> = Promise.resolve()
   try {
     for (const [i, { server, args }] of plans.entries())
-      sides.push(await startSide({ ...run, server, directory: join(run.directory, String(i)) }, delayMs, args))
+      sides.push(await startSide({ ...run, server, directory: join(run.directory, String(i)) }, plan, args))
     scraped = scrapeInTurn(run, sides, scraping.signal)
     const measured = (isSimultaneous ? measureAtOnce : measureRounds)(sides, rounds)
     await Promise.race([scraped, measured])
@@ -77,7 +80,7 @@ export async function steady(
   }
 }
 
-async function startSide(run: Run, delayMs: number, args: readonly string[]): Promise<Side> {
+async function startSide(run: Run, { members, delayMs }: SteadyPlan, args: readonly string[]): Promise<Side> {
   await mkdir(run.directory)
   await writeCertificates(run.directory)
   const cluster = await startTlsCluster(run, 'steady', members, { args, delayMs })
@@ -117,15 +120,15 @@ async function measureRound({ cluster, load }: Side): Promise<Figures> {
   const pids = cluster.members.map(({ pid }) => pid)
   const start = { cpu: cpuSeconds(pids), ms: performance.now() }
   const { write, get, failed } = await load('run', usualRate, roundSeconds)
-  const memberSeconds = (members * (performance.now() - start.ms)) / 1000
+  const memberSeconds = (pids.length * (performance.now() - start.ms)) / 1000
   return {
     'write p50, ms': write.p50Ms,
     'write p99, ms': write.p99Ms,
     'get p50, ms': get.p50Ms,
     'get p99, ms': get.p99Ms,
     'CPU time, millicores': (1000 * (cpuSeconds(pids) - start.cpu)) / memberSeconds,
-    'anonymous memory, MiB': anonymousBytes(pids) / members / MiB,
-    'resident memory, MiB': residentBytes(pids) / members / MiB,
+    'anonymous memory, MiB': anonymousBytes(pids) / pids.length / MiB,
+    'resident memory, MiB': residentBytes(pids) / pids.length / MiB,
     'failed requests': failed,
   }
 }

@@ -9,7 +9,7 @@ const goClient = (flags: string): string[] => [`bench -- go-client --only ${flag
 
 export const sectionGroups: Readonly<Record<string, Sections>> = {
   main: {
-    zones: goClient('steady --pairs 3'),
+    zones: goClient('steady,steady-5 --pairs 3'),
     'small-cluster': goClient('everyday --pairs 3'),
     kubernetes: goClient('leases-3,api-server --pairs 3'),
     'object-sizes': goClient('objects --object-bytes 2000,7000,20000 --scale 0.25 --pairs 3'),
