@@ -473,6 +473,23 @@ test("warnings about deprecated flags match etcd's", () => {
   assert.deepEqual(run(['--name=a', '--data-dir=b']).lines, [])
 })
 
+test('early commit is on unless its flag, or else an explicit --enable-fast-path=false, turns it off', () => {
+  const cases = {
+    '': true,
+    '--enable-fast-path': true,
+    '--enable-fast-path --fast-path-max-entry-bytes=1': true,
+    '--enable-fast-path=false': false,
+    '--early-commit=false': false,
+    '--early-commit=false --enable-fast-path': false,
+    '--early-commit --enable-fast-path=false': true,
+  }
+  for (const [line, isOn] of Object.entries(cases)) {
+    assert.equal(run(line.split(' ').filter(Boolean)).earlyCommit, isOn, line)
+  }
+  assert.equal(run([], { ETCD_ENABLE_FAST_PATH: 'false' }).earlyCommit, false)
+  assert.equal(run(['--config-file=c.yaml'], {}, { 'c.yaml': 'enable-fast-path: false' }).earlyCommit, false)
+})
+
 test('the fast path is off by default, and an out-of-range limit is rejected by name', () => {
   assert.equal(run(['--fast-path-window=8']).fastPath, undefined)
   const given = ['--fast-path-window=256', '--fast-path-max-entry-bytes=1KiB', '--fast-path-max-pending=1']

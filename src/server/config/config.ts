@@ -187,17 +187,19 @@ export function buildConfig(values: Values, given: FlagSource): { config: Config
     values['auto-compaction-retention'],
   )
   const initialCluster = parseInitialCluster(values['initial-cluster'] || defaultInitialCluster(values))
+  const earlyCommit = usesEarlyCommit(values, given)
   const config: Config = {
     ...memberSettings(values, warn),
     ...clusterSettings(values),
     ...limitSettings(values),
     initialCluster,
+    earlyCommit,
     fastPath: usesFastPath(values, given) ? fastPathSettings(values) : undefined,
     cRaft: cRaftConfig(values, given, initialCluster),
     authToken: parseAuthToken(values['auth-token'], values['auth-token-ttl']),
     bcryptCost: values['bcrypt-cost'] < 4 || values['bcrypt-cost'] > 31 ? 10 : values['bcrypt-cost'],
     autoCompaction,
-    effective: effective(values, initialCluster),
+    effective: effective({ ...values, 'early-commit': earlyCommit }, initialCluster),
   }
   return { config, log: [...ignoredWarnings(values, given), ...warnings, ...compactionLog] }
 }
@@ -216,7 +218,6 @@ function memberSettings(values: Values, warn: Warn) {
   return {
     name: values.name,
     avoidSlowMembers: values['avoid-slow-members'],
-    earlyCommit: true,
     leaderPriority: resolveLeaderPriority(values, warn),
     dataDir: resolveDataDir(values),
     walDir: values['wal-dir'],
@@ -388,6 +389,12 @@ function ignoredWarnings(values: Values, given: FlagSource): DeferredLogLine[] {
     if (name === 'v2-deprecation' && dropsV2Data(values)) return []
     return warn === undefined || given(name) === undefined ? [] : [{ level: 'warn', msg: warn, fields: {} }]
   })
+}
+
+/** The manual of release 0.8 turns early commit off with `--enable-fast-path=false`. */
+function usesEarlyCommit(values: Values, given: FlagSource): boolean {
+  const olderFlagDecides = given('early-commit') === undefined && given('enable-fast-path') !== undefined
+  return values[olderFlagDecides ? 'enable-fast-path' : 'early-commit']
 }
 
 function fastPathSettings(values: Values): Config['fastPath'] {
