@@ -106,7 +106,7 @@ export const writingSteps: Steps = {
     await tab.submit('Delete', { Type: '/move/three/' })
     await tab.sees('Nothing was deleted')
     await tab.sees('Delete 2 keys')
-    await tab.finish('Delete')
+    await tab.confirm('Delete', '/move/three/')
     assert.deepEqual(await stored(client, '/move/'), { 'one/a': '1' })
   },
 }

@@ -82,14 +82,13 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
     location.assign(keyUrl(key))
     return 'Saved.'
   }
-  const mayClose = () => value === original || confirm('Discard your changes?')
   return (
     <FormDialog
       wide
       title={kv ? 'Edit' : 'New key'}
       action={conflict ? 'Save over theirs' : 'Save'}
       work={work}
-      mayClose={mayClose}
+      closeQuestion={value === original ? undefined : 'Discard your changes?'}
     >
       {kv ? (
         <KeyText bytes={kv.key} />

@@ -8,6 +8,7 @@ import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Checkbox, Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { KeyText, keyUrl } from '../ui/parts.tsx'
+import { PreviewDialog } from '../ui/preview-dialog.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
 import { confirmationText, preview } from './preview.tsx'
@@ -110,36 +111,32 @@ export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' |
 }
 
 export function Delete({ selection }: { selection: Selection }) {
-  const load = useLoad((signal) => range(selection, { keys_only: true, limit: 200 }, signal), selection)
-  if (load.value === undefined)
-    return (
-      <Dialog title="Delete">
-        <Loaded load={load}>{() => null}</Loaded>
-      </Dialog>
-    )
-  const { kvs, count, revision, more } = load.value
-  const work = async () => {
-    if (await deleteIfUnchanged(selection, revision))
-      return `Deleted. The previous contents are still available at revision ${revision}.`
-    throw new Error(
-      'Nothing was deleted, because these keys changed in the meantime. Check the list, then delete again.',
-    )
-  }
   return (
-    <FormDialog
-      title={`Delete ${formatQuantity(count, 'key')}`}
-      action="Delete"
-      confirm={confirmationText(selection.key)}
-      work={work}
-    >
-      <Table
-        label="Keys to delete"
-        rows={kvs}
-        empty="There are no keys here."
-        columns={{ Key: ({ key }) => <KeyText bytes={key} /> }}
-      />
-      {more && <p>And {formatQuantity(count - kvs.length, 'more key')}.</p>}
-      <p class="muted">Deleted keys can be restored until the next compaction.</p>
-    </FormDialog>
+    <PreviewDialog title="Delete" load={(signal) => range(selection, { keys_only: true, limit: 200 }, signal)}>
+      {({ kvs, count, revision, more }) => ({
+        title: count === 0 ? 'Delete' : `Delete ${formatQuantity(count, 'key')}`,
+        action: count === 0 ? undefined : 'Delete',
+        confirm: confirmationText(selection.key),
+        work: async () => {
+          if (await deleteIfUnchanged(selection, revision))
+            return `Deleted. The previous contents are still available at revision ${revision}.`
+          throw new Error(
+            'Nothing was deleted, because these keys changed in the meantime. Check the new list, then delete again.',
+          )
+        },
+        body: (
+          <>
+            <Table
+              label="Keys to delete"
+              rows={kvs}
+              empty="There are no keys here, so there is nothing to delete."
+              columns={{ Key: ({ key }) => <KeyText bytes={key} /> }}
+            />
+            {more && <p>And {formatQuantity(count - kvs.length, 'more key')}.</p>}
+            {count > 0 && <p class="muted">Deleted keys can be restored until the next compaction.</p>}
+          </>
+        ),
+      })}
+    </PreviewDialog>
   )
 }

@@ -5,6 +5,7 @@ import { escapeBytes, escapeName } from '../../../../operations/key-files/bytes.
 import { parsePageUrl } from '../formats/page-url.ts'
 import { session } from '../server/requests.ts'
 import { loadStartSelection } from '../server/start-selection.ts'
+import { closeDialogOnNavigation } from '../ui/dialog.tsx'
 import { useLoad } from '../ui/load.tsx'
 import { Badge, Button, Empty, Failure } from '../ui/parts.tsx'
 import { Store, useStore } from '../ui/store.ts'
@@ -14,7 +15,10 @@ import { screenStartUrl, screens, startSelectionStore } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
 const addressStore = new Store(parsePageUrl(location.hash))
-addEventListener('hashchange', () => addressStore.set(parsePageUrl(location.hash)))
+addEventListener('hashchange', () => {
+  closeDialogOnNavigation()
+  addressStore.set(parsePageUrl(location.hash))
+})
 addEventListener('keydown', onShortcut)
 
 function Sidebar({ current }: { current: string }) {

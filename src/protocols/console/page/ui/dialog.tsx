@@ -1,44 +1,72 @@
-/** Shows one modal dialog at a time, and a toast with its result. The browser's `<dialog>` traps the focus. */
-import { CircleCheck, X } from 'lucide-preact'
-import { Fragment, type VNode } from 'preact'
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+/**
+ * Shows one modal dialog at a time, and a toast with its result. The browser's `<dialog>` traps the focus.
+ *
+ * A dialog belongs to the address at which it was opened, so navigation closes it. If closing would lose something,
+ * the page asks first. A draft is never stored in the browser, because values can be secrets.
+ */
+import { CircleAlert, CircleCheck, X } from 'lucide-preact'
+import { type ComponentChildren, Fragment, type VNode } from 'preact'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { describeError } from '../formats/errors.ts'
 import { type FormValues, useSubmit } from './form.tsx'
 import { refresh } from './load.tsx'
 import { Button, type ChildrenProps, Failure } from './parts.tsx'
 import { Store, useStore } from './store.ts'
 
-const current = new Store<VNode | undefined>(undefined)
-const toast = new Store<string | undefined>(undefined)
+interface OpenDialog {
+  readonly content: VNode
+  readonly address: string
+  /** What to ask before the dialog closes. */
+  question?: string | undefined
+}
+
+const current = new Store<OpenDialog | undefined>(undefined)
+const toast = new Store<{ text: string; isError: boolean } | undefined>(undefined)
 const toastMs = 6000
+const runningQuestion = 'This action is still running, and a part of it may take effect. Stop waiting for it?'
 let toastTimer: ReturnType<typeof setTimeout> | undefined
 let opened = 0
 
+addEventListener('beforeunload', (event) => {
+  if (current.value?.question !== undefined) event.preventDefault()
+})
+
 /** Replaces any open dialog. */
 export function openDialog(dialog: VNode): void {
-  current.set(<Fragment key={++opened}>{dialog}</Fragment>)
+  current.set({ content: <Fragment key={++opened}>{dialog}</Fragment>, address: location.hash })
 }
 
 /** Replaces any toast. The timer is not in an effect, whose cleanup waits for a paint and would let the old timer hide the new toast. */
-export function showToast(text: string): void {
+export function showToast(text: string, { isError = false } = {}): void {
   clearTimeout(toastTimer)
   toastTimer = setTimeout(() => toast.set(undefined), toastMs)
-  toast.set(text)
+  toast.set({ text, isError })
 }
 
-function closeDialog(): void {
+/** Returns false if the user chooses to keep the dialog open. */
+function requestClose(): boolean {
+  const question = current.value?.question
+  if (question !== undefined && !confirm(question)) return false
   current.set(undefined)
+  return true
+}
+
+/** Call after the address has changed. If the user keeps the dialog open, this restores the dialog's address. */
+export function closeDialogOnNavigation(): void {
+  const address = current.value?.address
+  if (address !== undefined && address !== location.hash && !requestClose()) history.pushState(null, '', address || '#')
 }
 
 export function Overlays() {
   const message = useStore(toast)
   return (
     <>
-      {useStore(current)}
+      {useStore(current)?.content}
       <div role="status">
         {message && (
           <p class="toast">
-            <CircleCheck />
-            {message}
+            {message.isError ? <CircleAlert /> : <CircleCheck />}
+            {message.text}
           </p>
         )}
       </div>
@@ -48,77 +76,107 @@ export function Overlays() {
 
 interface DialogProps extends ChildrenProps {
   readonly title: string
-  readonly wide?: boolean
-  /** Called before the user closes the dialog. Returning false keeps it open. */
-  readonly mayClose?: () => boolean
+  readonly wide?: boolean | undefined
+  /** Set while closing would lose something. The user is asked this before the dialog or the page closes. */
+  readonly closeQuestion?: string | undefined
 }
 
-export function Dialog({ title, wide = false, mayClose = () => true, children }: DialogProps) {
+export function Dialog({ title, wide = false, closeQuestion, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const dialog = element.current
     dialog?.showModal()
     return () => dialog?.close()
   }, [])
-  const onCancel = (event?: Event) => {
-    event?.preventDefault()
-    // Browsers close a dialog on a second Escape, and the page cannot prevent it.
-    if (event?.cancelable === false || mayClose()) closeDialog()
+  useLayoutEffect(() => {
+    if (current.value !== undefined) current.value.question = closeQuestion
+  }, [closeQuestion])
+  const onCancel = (event: Event) => {
+    // A file input also fires this event, when its chooser is dismissed.
+    if (event.target !== element.current) return
+    event.preventDefault()
+    requestClose()
   }
+  // Browsers close a dialog on a second Escape, and the page cannot prevent it.
+  const reopen = () => element.current?.isConnected && element.current.showModal()
   return (
-    <dialog ref={element} class={wide ? 'wide' : ''} aria-label={title} onCancel={onCancel}>
+    <dialog ref={element} class={wide ? 'wide' : ''} aria-label={title} onCancel={onCancel} onClose={reopen}>
       <h2>{title}</h2>
       {children}
-      <Button kind="quiet" icon={X} label="Close" onClick={onCancel} />
+      <Button kind="quiet" icon={X} label="Close" onClick={requestClose} />
     </dialog>
   )
 }
 
+/**
+ * Resolves to a success message, the next dialog, or undefined to stay open.
+ * @param closed aborts when the dialog closes
+ */
+export type DialogWork = (fields: FormValues, closed: AbortSignal) => Promise<string | VNode | undefined>
+
 interface FormDialogProps extends DialogProps {
-  readonly action: string
+  /** The submit button's text. Without it, there is nothing to submit. */
+  readonly action: string | undefined
   /** For destructive actions: the name that the user must type to confirm. */
   readonly confirm?: string | undefined
-  /** Resolves to a success message, the next dialog, or undefined to stay open. */
-  readonly work: (fields: FormValues) => Promise<string | VNode | undefined>
+  readonly work: DialogWork
+  /** What the user is confirming. If it changes, the name must be typed again. */
+  readonly subject?: unknown
+  /** Shown above the button, like an error, where it is always in view. */
+  readonly status?: ComponentChildren
 }
 
-export function FormDialog({ action, confirm, work, children, mayClose = () => true, ...dialog }: FormDialogProps) {
+export function FormDialog({ action, confirm, work, subject, status, children, ...dialog }: FormDialogProps) {
   const [typed, setTyped] = useState('')
+  useLayoutEffect(() => setTyped(''), [subject])
+  const closing = useMemo(() => new AbortController(), [])
+  useLayoutEffect(() => () => closing.abort(), [])
   const { busy, error, onSubmit } = useSubmit(async (fields) => {
-    const outcome = await work(fields).finally(refresh)
-    if (typeof outcome === 'object') openDialog(outcome)
-    if (typeof outcome !== 'string') return
-    closeDialog()
-    showToast(outcome)
+    const { signal } = closing
+    try {
+      const outcome = await work(fields, signal)
+      if (typeof outcome === 'string') showToast(outcome)
+      if (signal.aborted || outcome === undefined) return
+      if (typeof outcome === 'string') current.set(undefined)
+      else openDialog(outcome)
+    } catch (failure) {
+      if (signal.aborted) showToast(describeError((failure as Error).message), { isError: true })
+      throw failure
+    } finally {
+      refresh()
+    }
   })
   const destroys = confirm !== undefined
+  const isReady = action !== undefined && (!destroys || typed === confirm)
   return (
-    <Dialog {...dialog} mayClose={() => !busy && mayClose()}>
-      <form class="stack" onSubmit={onSubmit}>
+    <Dialog {...dialog} closeQuestion={busy ? runningQuestion : dialog.closeQuestion}>
+      <form class="stack" onSubmit={isReady ? onSubmit : (event) => event.preventDefault()}>
         {children}
-        {destroys && (
-          <label class="field">
-            <span>
-              Type <code>{confirm}</code> to confirm
-            </span>
-            <input
-              autocomplete="off"
-              autocapitalize="off"
-              spellcheck={false}
-              onInput={(event) => setTyped(event.currentTarget.value)}
-            />
-          </label>
-        )}
-        <Failure error={error} />
-        <footer>
-          <button
-            type="submit"
-            class={`button primary ${destroys ? 'danger' : ''}`}
-            disabled={busy || (destroys && typed !== confirm)}
-          >
-            {busy ? 'Working…' : action}
-          </button>
-        </footer>
+        <div class="stack pinned">
+          <Failure error={error} />
+          {status}
+          {action !== undefined && (
+            <footer>
+              {destroys && (
+                <label class="field">
+                  <span>
+                    Type <code>{confirm}</code> to confirm
+                  </span>
+                  <input
+                    autocomplete="off"
+                    autocapitalize="off"
+                    spellcheck={false}
+                    value={typed}
+                    onInput={(event) => setTyped(event.currentTarget.value)}
+                  />
+                </label>
+              )}
+              <button type="submit" class={`button primary ${destroys ? 'danger' : ''}`} disabled={busy || !isReady}>
+                {busy ? 'Working…' : action}
+              </button>
+            </footer>
+          )}
+        </div>
       </form>
     </Dialog>
   )

@@ -1,0 +1,98 @@
+/** A dialog that shows what an action will do, and then does exactly that. */
+import type { ComponentChildren } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { type DialogWork, FormDialog } from './dialog.tsx'
+import { Button, Failure } from './parts.tsx'
+
+export interface PreviewView {
+  /** Replaces the dialog's title. */
+  readonly title?: string
+  readonly body: ComponentChildren
+  /** The submit button's text, or undefined if there is nothing to do. */
+  readonly action: string | undefined
+  /** For destructive actions: the name that the user must type to confirm. */
+  readonly confirm?: string | undefined
+  /** Shown above the button, where it is always in view. */
+  readonly status?: ComponentChildren
+  /** Must throw instead of acting if the preview no longer holds. */
+  readonly work: DialogWork
+}
+
+interface PreviewDialogProps<T> {
+  readonly title: string
+  readonly wide?: boolean
+  /** Reads what the action would affect. */
+  readonly load: (signal: AbortSignal) => Promise<T>
+  /** All inputs of `load` that can change while the dialog is open, as JSON values. */
+  readonly inputs?: unknown
+  /** The first preview, if the caller has already loaded it. */
+  readonly initial?: T | undefined
+  readonly children: (preview: T) => PreviewView
+}
+
+interface Loading<T> {
+  /** Identifies the load that finished last. */
+  readonly request?: string
+  /** The last preview that loaded. */
+  readonly preview?: T | undefined
+  readonly error?: Error
+}
+
+/**
+ * The preview does not change while the user reads it. If the work fails, the dialog keeps the error and the user's
+ * input, and loads a new preview, which the user must confirm again. An outdated preview is never submitted.
+ */
+export function PreviewDialog<T>({ title, wide, load, inputs, initial, children }: PreviewDialogProps<T>) {
+  const [attempt, setAttempt] = useState(0)
+  const request = JSON.stringify([attempt, inputs])
+  const [state, setState] = useState<Loading<T>>(initial === undefined ? {} : { request, preview: initial })
+  const previewAgain = () => setAttempt((count) => count + 1)
+  const isLoading = state.request !== request
+  const preloaded = useRef(!isLoading)
+  useEffect(() => {
+    if (preloaded.current) {
+      preloaded.current = false
+      return undefined
+    }
+    const controller = new AbortController()
+    const settle = (result: Loading<T>) => {
+      if (!controller.signal.aborted) setState(({ preview }) => ({ preview, ...result, request }))
+    }
+    load(controller.signal).then(
+      (preview) => settle({ preview }),
+      (error: Error) => settle({ error }),
+    )
+    return () => controller.abort()
+  }, [request])
+
+  const view = state.preview === undefined ? undefined : children(state.preview)
+  const work: DialogWork = async (fields, closed) => {
+    try {
+      return await view?.work(fields, closed)
+    } catch (error) {
+      previewAgain()
+      throw error
+    }
+  }
+  const failure = state.error && (
+    <>
+      <Failure error={state.error} />
+      <footer>
+        <Button onClick={previewAgain}>Preview again</Button>
+      </footer>
+    </>
+  )
+  return (
+    <FormDialog
+      wide={wide}
+      title={view?.title ?? title}
+      action={isLoading || failure ? undefined : view?.action}
+      confirm={view?.confirm}
+      subject={state.request}
+      status={isLoading ? <p class="loading">Loading…</p> : (failure ?? view?.status)}
+      work={work}
+    >
+      {view?.body}
+    </FormDialog>
+  )
+}
