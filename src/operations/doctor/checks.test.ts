@@ -219,6 +219,16 @@ process_start_time_seconds ${nowMs / 1000 - hours * 3600}`
     says: ['warning quota a', 'critical quota b'],
   },
   {
+    name: 'one member has another quota, or none',
+    evidence: evidenceOf([a, b, { ...c, status: { dbSizeQuota: -1 } }]),
+    says: ['warning quota'],
+  },
+  {
+    name: 'a member that reports no quota is not compared',
+    evidence: evidenceOf([a, b, { ...c, status: { dbSizeQuota: 0 } }]),
+    says: [],
+  },
+  {
     name: 'requests wait for memory',
     evidence: evidenceOf([
       { ...a, metrics: 'keelson_memory_waiting_requests_count 3' },
@@ -387,6 +397,13 @@ test('doctor: findings give the release, binary sizes, and the commands that rep
   assert.match(text, /all members run Keelson 0\.3\.0 \(etcd API 3\.7\.1\)/)
   assert.match(text, /uses 1\.9 GiB of its quota of 2 GiB/)
   assert.match(text, /keelsonctl member remove 3, .* --join http:\/\/10\.0\.0\.1:2380/)
+})
+
+test('doctor: members are to be brought back only if some are down', () => {
+  const advise = (members: readonly SeenMember[]) =>
+    checks.flatMap((check) => check(evidenceOf(members))).find(({ check }) => check === 'quorum')?.advice ?? ''
+  assert.match(advise([a, b, { ...c, down: true }]), /^bring the other members back/)
+  assert.match(advise([a, b]), /^add a voting member/)
 })
 
 test('doctor: the overall severity is that of the worst finding', () => {

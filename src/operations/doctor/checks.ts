@@ -42,6 +42,7 @@ export const checks: readonly DoctorCheck[] = [
   lag,
   replica,
   quota,
+  unequalQuotas,
   memory,
   compaction,
   overload,
@@ -263,6 +264,20 @@ function quota({ view, view: { members } }: Evidence): readonly Finding[] {
   if (full.length > 0 || shares.length === 0) return full
   const most = Math.max(...shares.map(({ share }) => share))
   return [clusterFinding(check, 'ok', `at most ${Math.round(most * 100)} % of the quota is used`)]
+}
+
+/** One member's NOSPACE alarm stops the writes of all, so the smallest quota is the cluster's. */
+function unequalQuotas({ view: { members } }: Evidence): readonly Finding[] {
+  // A negative quota is disabled, and older releases of etcd report none.
+  const quotas = reachableMembers(members)
+    .filter(({ status }) => status.dbSizeQuota !== 0)
+    .map(({ member, status }) => ({ member, bytes: status.dbSizeQuota < 0 ? Infinity : status.dbSizeQuota }))
+  if (new Set(quotas.map(({ bytes }) => bytes)).size < 2) return []
+  const each = quotas.map(
+    ({ member, bytes }) => `${getMemberDisplayName(member)} has ${bytes < Infinity ? formatBinarySize(bytes) : 'none'}`,
+  )
+  const finding = `the members' quotas differ, and the smallest limits the whole cluster: ${each.join(', ')}`
+  return [clusterFinding('quota', 'warning', finding, 'set the same --quota-backend-bytes on all members')]
 }
 
 function memory({ view, view: { members } }: Evidence): readonly Finding[] {

@@ -33,7 +33,10 @@ function memberQuorum(view: ClusterView): Finding {
   })
   if (verdict !== undefined) return verdict
   if (up === needed && total > 1) {
-    const advice = 'bring the other members back before doing anything else'
+    const advice =
+      up < total
+        ? 'bring the other members back before doing anything else'
+        : 'add a voting member before doing anything else'
     return clusterFinding('quorum', 'warning', `${summary}: one more failure stops all writes`, advice)
   }
   return clusterFinding('quorum', 'ok', total === 1 ? summary : `${summary}: ${up - needed} more may fail`)

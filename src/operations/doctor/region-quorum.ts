@@ -74,6 +74,7 @@ export function regionQuorum(all: readonly Region[], view: ClusterView): Finding
   if (spare > 0 || (regions === 1 && failures > 1)) {
     return { check, severity: 'ok', finding: `${up}: ${spare} more may fail; it takes ${fewest} to stop all writes` }
   }
-  const advice = 'restart what is down, or add a region, before doing anything else'
+  const { total, up: responding } = countVoters(view.members, view.members)
+  const advice = `${responding < total ? 'restart what is down, or ' : ''}add a region before doing anything else`
   return clusterFinding(check, 'warning', `${up}: one more lost region, or ${fewest}, can stop all writes`, advice)
 }
