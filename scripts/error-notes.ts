@@ -98,6 +98,7 @@ const access = {
   PermissionNotGranted: ['No', 'The role has no permission with exactly that range', 'See `keelsonctl role get`'],
   PasswordTooLong: ['No', 'bcrypt accepts at most 72 bytes', 'Use a shorter password'],
   NameTooLong: ['No', 'etcd could not store such a name', 'Use a shorter name'],
+  UserTakesNoPassword: ['No', 'A password was set for a user that was created with `--no-password`', 'Create the user again, with a password'],
   HoldsTooMuch: ['No', 'One role or user has too many entries', 'Split it into several'],
 } as const
 

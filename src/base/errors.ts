@@ -160,6 +160,11 @@ export const errorTable = {
     code: Code.FailedPrecondition,
     text: 'keelson: the permissions of a role, or the roles of a user, are longer than 16 MiB: split them across several roles or users',
   },
+  /** etcd reports success, and stores no password. */
+  UserTakesNoPassword: {
+    code: Code.FailedPrecondition,
+    text: 'keelson: the user was created without a password, and cannot get one: delete the user, add it with a password, and grant its roles again (for root, while authentication is disabled)',
+  },
   RangeTooLargeForMemory: {
     code: Code.FailedPrecondition,
     text: 'keelson: the range has too many keys for the memory of this member: read it in pages with a limit, or delete it in smaller ranges and compact in between',

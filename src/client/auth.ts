@@ -63,6 +63,7 @@ export class Auth {
     await this.#transport.call(AuthService.methods.userDelete, { name }, options)
   }
 
+  /** Fails for a user who was added without a password. After a change to an empty password, no password is accepted. */
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
     checkOptions('auth.changePassword', options, callRules)
     checkArgument('name', name, must.string)

@@ -8,7 +8,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { breaksEtcdRestart, level, normalizeGatewayError } from './allowed-differences.ts'
 import { ComparedServer, type Server, type StepResult } from './compared-server.ts'
 import { limits } from './draw/basics.ts'
-import { dropKeysOnlyLeases, lowerPermission, mayEndAccess, repeatClaim, spellOutSortOrders } from './etcd-bugs.ts'
+import { dropKeysOnlyLeases, lowerPermission, mayEndAccess, repeatClaim, runOnBoth } from './etcd-bugs.ts'
 import type { Step } from './step.ts'
 
 const args = [
@@ -67,7 +67,7 @@ export async function firstDifference(
     const watched = step.does === 'call' && !mayEndAccess(step) ? undefined : await watchesDiffer(etcd, keelson)
     if (watched !== undefined) return { ...watched, steps: i }
     if (mayEndAccess(step)) for (const server of [etcd, keelson]) server.closeWatches()
-    const answers = await Promise.all([etcd.do(spellOutSortOrders(step)), keelson.do(step)])
+    const answers = await runOnBoth(etcd, keelson, step)
     if (breaksEtcdRestart(step, answers[0])) restarts = false
     await lowerPermission(etcd, step, answers[0])
     await repeatClaim(etcd, keelson, step)

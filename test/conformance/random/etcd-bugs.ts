@@ -1,4 +1,5 @@
 /** Compensates for the bugs of etcd 3.7 that Keelson does not have, so that everything else can still be compared. */
+import { errorTable } from '../../../src/base/errors.ts'
 import { type Permission, PermissionType } from '../../../src/generated/authpb/auth.ts'
 import {
   AuthRoleGrantPermissionRequest,
@@ -19,6 +20,22 @@ export function mayEndAccess(step: Step): boolean {
     step.does === 'call' &&
     /\/(AuthEnable|(User|Role)(Delete|Revoke|ChangePassword|GrantPermission))/.test(step.method.path)
   )
+}
+
+/**
+ * Runs a step on both servers, and returns etcd's result and Keelson's. etcd accepts a password for a user without one,
+ * stores nothing, and raises the auth revision. Keelson rejects that step, so etcd does not get it.
+ */
+export async function runOnBoth(
+  etcd: ComparedServer,
+  keelson: ComparedServer,
+  step: Step,
+): Promise<readonly [StepResult | undefined, StepResult | undefined]> {
+  if (step.does !== 'call' || step.method !== AuthService.methods.userChangePassword)
+    return Promise.all([etcd.do(spellOutSortOrders(step)), keelson.do(step)])
+  const ours = await keelson.do(step)
+  const isRejected = ours && !('messages' in ours) && JSON.stringify(ours).includes(errorTable.UserTakesNoPassword.text)
+  return [isRejected ? ours : await etcd.do(step), ours]
 }
 
 /** A grant on etcd may keep the range's higher permission. Revokes the range and grants it again in that case. */
@@ -53,7 +70,7 @@ export async function repeatClaim(etcd: ComparedServer, keelson: ComparedServer,
  * Without a sort order, etcd applies a limit before it sorts. Returns the step for etcd, with the ascending order that
  * such a range implies. `RangeStream` accepts no order.
  */
-export function spellOutSortOrders(step: Step): Step {
+function spellOutSortOrders(step: Step): Step {
   const { range, txn } = KvService.methods
   const hasRanges = step.does === 'call' && (step.method === range || step.method === txn)
   return hasRanges ? { ...step, message: withSortOrders(step.message) } : step

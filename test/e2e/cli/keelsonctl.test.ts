@@ -476,19 +476,21 @@ test("keelsonctl make-mirror: an error names the destination's flag", async () =
   assert.match(stderr, /--dest-cacert \/dev\/null is empty/)
 })
 
-test('keelsonctl user passwd: warns if the user cannot log in with any password', async () => {
+test('keelsonctl user passwd: fails for a user that was created without a password', async () => {
   await using server = await freshServer()
   const run = (line: string) => keelsonctl(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
   for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password']) {
     assert.equal((await run(line)).status, 0, line)
   }
-  const unchecked = await run('user passwd bot --interactive=false')
-  assert.equal(unchecked.status, 0)
-  assert.match(unchecked.stderr, /authentication is disabled\. If user bot was created with --no-password/)
-  assert.equal((await run('auth enable')).status, 0)
-  const { status, stderr } = await run('--user root:old user passwd bot --interactive=false')
-  assert.equal(status, 0)
-  assert.match(stderr, /user bot was created with --no-password/)
+  for (const [login, next] of [
+    ['', 'auth enable'],
+    ['--user root:old ', 'auth status'],
+  ]) {
+    const { status, stdout, stderr } = await run(`${login}user passwd bot --interactive=false`)
+    assert.deepEqual({ status, stdout }, { status: 1, stdout: '' })
+    assert.match(stderr, /created without a password, and cannot get one: delete the user/)
+    assert.equal((await run(`${login}${next}`)).status, 0)
+  }
   assert.deepEqual(await run('--user root:old user passwd root --interactive=false'), {
     status: 0,
     stdout: 'Password updated\n',

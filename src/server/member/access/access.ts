@@ -212,6 +212,8 @@ export class Access implements AuthPort {
 
   /** True if the command can only be judged after a read index. */
   mustCatchUp(request: CommandRequest, call: Call): boolean {
+    // Even without authentication, `#checkNewPassword` must know a user that another member has just added.
+    if (request.case === 'authUserChangePassword') return true
     if (rejectsOutdatedCaller(request) || call.isCleanup || call.isTrusted) return false
     return this.#mayBeEnabled(rulesOf(request).proposer === 'root')
   }
@@ -235,8 +237,20 @@ export class Access implements AuthPort {
       if (error instanceof RequestError) return error.reason
       throw error
     }
-    const rejection = this.#checkBeforePropose(request, caller) ?? this.#checkAsIfApplied(request, caller)
+    const rejection =
+      this.#checkBeforePropose(request, caller) ??
+      this.#checkAsIfApplied(request, caller) ??
+      this.#checkNewPassword(request)
     return rejection ?? (exceedsAuthRowLimit(this.#auth, request) ? 'HoldsTooMuch' : { caller })
+  }
+
+  /**
+   * Applying a new password to a user with `noPassword` succeeds and stores nothing, as in etcd. Members of 0.8 must
+   * apply each entry alike, so the command is rejected before it is proposed.
+   */
+  #checkNewPassword(request: CommandRequest): Reason | undefined {
+    if (request.case !== 'authUserChangePassword' || !request.value.hashedPassword) return undefined
+    return this.#auth.user(request.value.name)?.options?.noPassword ? 'UserTakesNoPassword' : undefined
   }
 
   /** The permission checks that etcd runs before it proposes a command. Their errors take precedence over others. */
