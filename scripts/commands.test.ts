@@ -44,6 +44,7 @@ test('every tool that cannot be installed is reported, and the command fails', (
     'image-engine',
     'kubernetes',
     'kubernetes-addons',
+    'cert-manager',
     'clients',
     'generators',
     'client-drivers',

@@ -47,6 +47,7 @@ const groups: Readonly<Record<string, Group>> = {
         'test/k8s/addons-cli.ts',
         "build the Prometheus Operator, Prometheus and kube-router's NetworkPolicy controller (needs Go)",
       ],
+      'cert-manager': ['test/k8s/cert-manager-cli.ts', "build cert-manager's controllers and webhook (needs Go)"],
       clients: [
         'test/clients/clients-cli.ts',
         'build the Go, Python and Rust clients (needs their toolchains, protoc)',

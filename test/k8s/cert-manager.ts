@@ -1,21 +1,25 @@
-/** Imitates cert-manager: applies rendered manifests, and turns each Certificate into its Secret. */
-import { X509Certificate } from 'node:crypto'
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { eventually } from '../support/eventually.ts'
-import { at, chartFolder, type Manifest, parseManifests } from '../support/kubernetes/chart.ts'
-import type { ControlPlane } from '../support/kubernetes/control-plane.ts'
-import { commandOutput } from '../support/run-command.ts'
+/** Runs cert-manager's controllers and webhook against a test control plane. `cert-manager/go.mod` pins the version. */
+import assert from 'node:assert/strict'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { TestCa, writePair } from '../support/certificates.ts'
+import { eventually, eventuallyWhileRunning } from '../support/eventually.ts'
+import { freePorts } from '../support/free-port.ts'
+import { cacheDirectory, isInstalled } from '../support/install.ts'
+import { type ControlPlane, skipLong } from '../support/kubernetes/control-plane.ts'
+import { LoggedProcess } from '../support/logged-process.ts'
 
-export interface CertificateSpec {
-  readonly secretName: string
-  readonly commonName: string
-  readonly isCA?: boolean
-  readonly dnsNames?: readonly string[]
-  readonly ipAddresses?: readonly string[]
-  readonly privateKey?: { readonly rotationPolicy?: string }
-  readonly issuerRef: { readonly name: string }
+const module = fileURLToPath(new URL('cert-manager', import.meta.url))
+const directory = cacheDirectory('cert-manager', ...['go.mod', 'go.sum', 'main.go'].map((name) => join(module, name)))
+export const certManagerFiles = {
+  module,
+  directory,
+  program: join(directory, 'cert-manager'),
+  definitions: join(directory, 'crds'),
 }
+
+export const skipWithoutCertManager: string | false =
+  skipLong || (!isInstalled(directory) && 'cert-manager is not built: npm run tools -- cert-manager')
 
 export interface TlsFiles {
   readonly cert: string
@@ -23,106 +27,120 @@ export interface TlsFiles {
   readonly ca: string
 }
 
-const certificateDefinition = {
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name: 'certificates.cert-manager.io' },
-  spec: {
-    group: 'cert-manager.io',
-    scope: 'Namespaced',
-    names: { kind: 'Certificate', plural: 'certificates' },
-    versions: [
-      {
-        name: 'v1',
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-      },
-    ],
-  },
+export interface CertificateSpec {
+  /** Also the name of the Certificate. */
+  readonly secretName: string
+  readonly commonName: string
+  readonly isCA?: boolean
+  readonly dnsNames?: readonly string[]
+  readonly issuerRef: { readonly kind?: 'ClusterIssuer'; readonly name: string }
 }
 
-export class CertManager {
+const apiVersion = 'cert-manager.io/v1'
+/** Holds the Secrets of ClusterIssuers. */
+const ownNamespace = 'cert-manager'
+
+export class CertManager implements AsyncDisposable {
   readonly #plane: ControlPlane
-  readonly #directory: string
-  #manifests: readonly Manifest[] = []
+  readonly #process: LoggedProcess
 
-  constructor(plane: ControlPlane, directory: string) {
+  private constructor(plane: ControlPlane, process: LoggedProcess) {
     this.#plane = plane
-    this.#directory = directory
+    this.#process = process
   }
 
-  /** Like cert-manager, keeps an existing Secret unless its common name differs. */
-  async sync(rendered: string): Promise<void> {
-    this.#manifests = parseManifests(rendered)
-    await this.#apply(this.#manifests.filter(({ kind }) => kind !== 'Certificate' && kind !== 'Issuer'))
-    for (const spec of this.#certificates()) {
-      const stored = await this.read(spec.secretName)
-      if (stored === undefined || new X509Certificate(stored.cert).subject !== `CN=${spec.commonName}`)
-        await this.issue(spec)
-    }
-  }
-
-  /** Installs the release `keelson` with Helm, whose later upgrades then see the cluster. */
-  async install(values: string): Promise<void> {
-    const args = ['keelson', chartFolder, `--set=${values}`]
-    await this.#apply([certificateDefinition])
-    await this.#plane.kubectl('wait', '--for=condition=Established', `crd/${certificateDefinition.metadata.name}`)
-    this.#manifests = parseManifests(await this.#plane.helm('template', ...args))
-    for (const spec of this.#certificates()) await this.issue(spec)
-    await this.#plane.helm('install', ...args)
-  }
-
-  /** Renews the rendered Certificates that have these Secrets. */
-  async renew(...secrets: readonly string[]): Promise<void> {
-    for (const spec of this.#certificates()) if (secrets.includes(spec.secretName)) await this.issue(spec)
-  }
-
-  async issue(spec: CertificateSpec): Promise<TlsFiles> {
-    const path = (name: string): string => join(this.#directory, name)
-    const openssl = (...words: string[]) => commandOutput('openssl', words)
-    const stored = spec.privateKey?.rotationPolicy === 'Never' ? await this.read(spec.secretName) : undefined
-    const key = stored?.key ?? (await openssl('genpkey', '-algorithm', 'EC', '-pkeyopt', 'ec_paramgen_curve:P-256'))
-    const ca = spec.isCA ? undefined : await this.#authority(spec.issuerRef.name)
-    const files = { key, 'ca.crt': ca?.cert ?? '', 'ca.key': ca?.key ?? '' }
-    for (const [name, text] of Object.entries(files)) await writeFile(path(name), text)
-    const hosts = [
-      ...(spec.dnsNames ?? []).map((name) => `DNS:${name}`),
-      ...(spec.ipAddresses ?? []).map((ip) => `IP:${ip}`),
-    ]
-    const cert = await openssl(
-      ...['req', '-x509', '-days', '3650', '-key', path('key'), '-subj', `/CN=${spec.commonName}`],
-      ...['-addext', `basicConstraints=critical,CA:${spec.isCA === true}`],
-      ...(hosts.length === 0 ? [] : ['-addext', `subjectAltName=${hosts.join()}`]),
-      ...(ca === undefined ? [] : ['-CA', path('ca.crt'), '-CAkey', path('ca.key')]),
+  /** @param flags such as `--enable-certificate-owner-ref` */
+  static async start(plane: ControlPlane, ...flags: readonly string[]): Promise<CertManager> {
+    await plane.kubectl('apply', '--server-side', '--filename', certManagerFiles.definitions)
+    await plane.kubectl('wait', '--for=condition=Established', '--filename', certManagerFiles.definitions)
+    const ca = new TestCa('webhook')
+    const { cert, key } = await writePair(dirname(plane.kubeconfig), 'webhook', ca.issue({ hosts: ['127.0.0.1'] }))
+    const [port] = await freePorts(1)
+    const webhook = (kind: string, path: string, operations: string[], resource: string) => ({
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind,
+      metadata: { name: 'cert-manager' },
+      webhooks: [
+        {
+          name: 'webhook.cert-manager.io',
+          admissionReviewVersions: ['v1'],
+          sideEffects: 'None',
+          clientConfig: { url: `https://127.0.0.1:${port}/${path}`, caBundle: btoa(ca.cert) },
+          rules: [{ apiGroups: ['cert-manager.io'], apiVersions: ['v1'], operations, resources: [resource] }],
+        },
+      ],
+    })
+    await plane.apply(
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: ownNamespace } },
+      webhook('MutatingWebhookConfiguration', 'mutate', ['CREATE'], 'certificaterequests'),
+      webhook('ValidatingWebhookConfiguration', 'validate', ['CREATE', 'UPDATE'], '*/*'),
     )
-    const stringData = { 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca?.cert ?? cert }
-    const metadata = { name: spec.secretName }
-    await this.#apply([{ apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata, stringData }])
-    return { cert, key, ca: stringData['ca.crt'] }
+    const serving = [`--secure-port=${port}`, `--tls-cert-file=${cert}`, `--tls-private-key-file=${key}`]
+    const process = new LoggedProcess([
+      certManagerFiles.program,
+      `--kubeconfig=${plane.kubeconfig}`,
+      ...serving,
+      ...flags,
+    ])
+    const issuer = { apiVersion, kind: 'ClusterIssuer', metadata: { name: 'self-signed' }, spec: { selfSigned: {} } }
+    await eventuallyWhileRunning([process], 'the webhook responds', () => plane.apply(issuer).then(() => true))
+    return new CertManager(plane, process)
   }
 
-  async read(name: string): Promise<TlsFiles | undefined> {
-    const text = await this.#plane.kubectl('get', 'secret', name, '--ignore-not-found', '-o', 'jsonpath={.data}')
-    if (text === '') return undefined
-    const data = JSON.parse(text)
-    return { cert: atob(data['tls.crt']), key: atob(data['tls.key']), ca: atob(data['ca.crt'] ?? '') }
+  /** Creates a ClusterIssuer with a CA of its own, and returns that CA's certificate. */
+  async addClusterIssuer(name: string): Promise<string> {
+    const issuerRef = { kind: 'ClusterIssuer', name: 'self-signed' } as const
+    const { cert } = await this.issue({ secretName: name, commonName: name, isCA: true, issuerRef }, ownNamespace)
+    await this.#plane.apply({
+      apiVersion,
+      kind: 'ClusterIssuer',
+      metadata: { name },
+      spec: { ca: { secretName: name } },
+    })
+    return cert
   }
 
-  #certificates(): CertificateSpec[] {
-    return this.#manifests.filter(({ kind }) => kind === 'Certificate').map((each) => at<CertificateSpec>(each, 'spec'))
+  /** Creates a Certificate, and waits for its files. */
+  async issue(spec: CertificateSpec, namespace = 'default'): Promise<TlsFiles> {
+    const metadata = { name: spec.secretName, namespace }
+    const privateKey = { algorithm: 'ECDSA' }
+    await this.#plane.apply({ apiVersion, kind: 'Certificate', metadata, spec: { ...spec, privateKey } })
+    return this.read(spec.secretName, namespace)
   }
 
-  /** An issuer that is not rendered has its CA in the Secret of the same name. */
-  #authority(name: string): Promise<TlsFiles> {
-    const issuer = this.#manifests.find(({ kind, metadata }) => kind === 'Issuer' && metadata.name === name)
-    const secret = issuer === undefined ? name : at<string>(issuer, 'spec', 'ca', 'secretName')
-    return eventually(`the CA ${secret} exists`, () => this.read(secret))
+  /** Renews a Certificate as `cmctl renew` does, and waits for its new files. */
+  async renew(name: string, namespace = 'default'): Promise<TlsFiles> {
+    const certificate = [`--namespace=${namespace}`, `certificate/${name}`]
+    await this.#plane.kubectl('wait', '--for=condition=Ready', '--timeout=2m', ...certificate)
+    const secret = await this.#plane.kubectl('get', ...certificate, '--output=jsonpath={.spec.secretName}')
+    const before = await this.read(secret, namespace)
+    const patch = [{ op: 'add', path: '/status/conditions/-', value: { type: 'Issuing', status: 'True' } }]
+    await this.#plane.kubectl(
+      'patch',
+      ...certificate,
+      '--subresource=status',
+      '--type=json',
+      '-p',
+      JSON.stringify(patch),
+    )
+    return eventually(`${name} is renewed`, async () => {
+      const files = await this.read(secret, namespace)
+      return files.cert === before.cert ? undefined : files
+    })
   }
 
-  async #apply(items: readonly object[]): Promise<void> {
-    const file = join(this.#directory, 'objects.json')
-    await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
-    await this.#plane.kubectl('apply', '--server-side', '--force-conflicts', '--filename', file)
+  /** Waits for a TLS Secret. */
+  read(secret: string, namespace = 'default'): Promise<TlsFiles> {
+    return eventuallyWhileRunning([this.#process], `the Secret ${secret} exists`, async () => {
+      const data = JSON.parse(
+        await this.#plane.kubectl('-n', namespace, 'get', 'secret', secret, '-o=jsonpath={.data}'),
+      )
+      assert.ok(data['tls.crt'])
+      return { cert: atob(data['tls.crt']), key: atob(data['tls.key']), ca: atob(data['ca.crt'] ?? '') }
+    })
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#process[Symbol.asyncDispose]()
   }
 }

@@ -185,7 +185,10 @@ export const rows = [
     ],
     kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops'],
   },
-  { paths: [...controller('keepers/authority-'), ...templates('tls/')], kubernetes: ['security/cert-manager'] },
+  {
+    paths: [...controller('keepers/authority-'), ...templates('tls/'), 'test/k8s/cert-manager/'],
+    kubernetes: ['security/cert-manager'],
+  },
   { paths: templates('_bitnami', 'parent/'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: templates('_flags'), kubernetes: ['packaging/chart-features', 'replica/chart-', 'replication/'] },
   { paths: [...templates('monitoring/'), 'deploy/prometheus/kubernetes.'], kubernetes: ['monitoring/'] },
@@ -207,7 +210,10 @@ export const rows = [
   { paths: guides('kubernetes-backup.md'), kubernetes: ['backup/guides'] },
   { paths: guides('access.md', 'kubernetes-production.md'), kubernetes: ['security/access-guide'] },
   { paths: guides('kubernetes-production.md'), kubernetes: ['security/cert-manager'] },
-  { paths: guides('kubernetes.md'), kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops'] },
+  {
+    paths: guides('kubernetes.md'),
+    kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops', 'security/cert-manager'],
+  },
   { paths: guides('migration.md'), kubernetes: ['api/kubeadm', 'replica/chart-replica'] },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: guides('security.md'), tests: ['test/e2e/security/security-table'] },

@@ -276,6 +276,7 @@ export const stages = {
     tools: [
       ...controlPlane.tools,
       'kubernetes-addons',
+      'cert-manager',
       'consumers argocd helm4 kubeadm moto',
       'release',
       'release 0.6.0',

@@ -1,45 +1,66 @@
-/** The mode certManager, rendered without a cluster as under Argo CD. cert-manager is imitated. */
+/** The mode certManager under the real cert-manager, mostly rendered without a cluster as under Argo CD. */
 import assert from 'node:assert/strict'
 import { get } from 'node:https'
 import { join } from 'node:path'
-import { after, type TestContext, test } from 'node:test'
+import { after, before, type TestContext, test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { longLimitMs } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
-import { chartFolder } from '../../support/kubernetes/chart.ts'
-import { skipLong } from '../../support/kubernetes/control-plane.ts'
+import { chartFolder, parseManifests } from '../../support/kubernetes/chart.ts'
 import { guideSections } from '../../support/kubernetes/guide-commands.ts'
 import { keelsonImage } from '../../support/kubernetes/images.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { SteadyWrites } from '../../support/steady-writes.ts'
-import { testDirectory } from '../../support/temporary-directory.ts'
-import { CertManager, type TlsFiles } from '../cert-manager.ts'
+import { CertManager, skipWithoutCertManager, type TlsFiles } from '../cert-manager.ts'
 import { ChartRelease } from '../chart-release.ts'
 import { waitForControllerCondition } from '../controller-status.ts'
 
 // The last release without these protections. Only a single member can move from it to this build.
 const version = '0.6.0'
 const program = builtRelease(version)
-const skip = skipLong || (program === undefined && missingRelease(version))
+const skip = skipWithoutCertManager || (program === undefined && missingRelease(version))
 const oldTree = join(program ?? '', '../../..')
 const oldChart = join(oldTree, 'helm/keelson')
 const release = new ChartRelease(skip, skip ? {} : { [`keelson:${version}`]: keelsonImage(oldTree) })
-const directory = testDirectory({ after })
 const small =
   'controller.replicas=1,minReadySeconds=1,probes.startup.periodSeconds=2,probes.startup.failureThreshold=150'
 const host = 'keelson-0.keelson-peers.default.svc'
 
-function setUp(t: TestContext) {
-  t.after(() => release.emptyNamespace())
-  const manager = new CertManager(release.plane, directory)
-  const sync = async (values: string, chart = chartFolder): Promise<void> => {
-    await manager.sync(
-      await release.plane.helm('template', 'keelson', chart, '--skip-tests', `--set=${small},${values}`),
-    )
-    await eventually('the rollout', () => release.rolledOut().then(() => true), longLimitMs)
-    await release.plane.kubectl('rollout', 'status', 'deployment')
+const company = 'tls.certManager.issuerRef.kind=ClusterIssuer,tls.certManager.issuerRef.name=company'
+let manager: CertManager
+
+before(async () => {
+  if (skip) return
+  manager = await CertManager.start(release.plane)
+  await manager.addClusterIssuer('company')
+})
+after(() => manager?.[Symbol.asyncDispose]())
+
+function cleanUpAfter(t: TestContext): void {
+  t.after(async () => {
+    await release.plane.kubectl('delete', 'certificates,issuers', '--all')
+    await release.emptyNamespace()
+  })
+}
+
+/** Applies the rendered chart, and prunes the objects of cert-manager that it no longer has. */
+async function sync(values: string, chart = chartFolder): Promise<void> {
+  const { plane } = release
+  const rendered = await plane.helm('template', 'keelson', chart, '--skip-tests', `--set=${small},${values}`)
+  const manifests = parseManifests(rendered)
+  await plane.apply(...manifests)
+  for (const kind of ['Certificate', 'Issuer']) {
+    const kept = manifests.filter((each) => each.kind === kind).map(({ metadata }) => `metadata.name!=${metadata.name}`)
+    await plane.kubectl('delete', kind, '--selector=app.kubernetes.io/instance=keelson', `--field-selector=${kept}`)
   }
-  return { manager, sync }
+  await eventually('the rollout', () => release.rolledOut().then(() => true), longLimitMs)
+  await plane.kubectl('rollout', 'status', 'deployment')
+}
+
+/** The issuer signs whatever an application asks for, including the members' names. */
+function issueForShop(): Promise<TlsFiles> {
+  const issuerRef = { kind: 'ClusterIssuer', name: 'company' } as const
+  return manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
 }
 
 /** Resolves with the status code of a request to the first member. */
@@ -51,20 +72,16 @@ async function request(port: number, path: string, files: Partial<TlsFiles>): Pr
   )
 }
 
-async function renewAndWait(manager: CertManager, side: string, ...others: string[]): Promise<void> {
-  await manager.renew(...others, `keelson-${side}-tls`)
-  const { cert } = (await manager.read(`keelson-${side}-tls`)) ?? assert.fail()
+async function renewAndWait(side: string): Promise<void> {
+  const { cert } = await manager.renew(`keelson-${side}`)
   const read = () => release.plane.kubectl('exec', 'keelson-0', '--', 'cat', `/tls/${side}/tls.crt`)
   await eventually('the certificate arrives', async () => (await read()) === cert || undefined)
 }
 
 test("an upgrade closes the peer port to the issuer's other certificates, and fails no write", { skip }, async (t) => {
-  const { manager, sync } = setUp(t)
-  const issuerRef = { name: 'company' }
-  await manager.issue({ secretName: 'company', commonName: 'company', isCA: true, issuerRef })
-  // The issuer signs whatever an application asks for, including the members' names.
-  const shop = await manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
-  const values = 'tls.peer.mode=certManager,tls.certManager.issuerRef.name=company'
+  cleanUpAfter(t)
+  const shop = await issueForShop()
+  const values = `tls.peer.mode=certManager,${company}`
   const open = `${values},env.KEELSON_PEER_REQUIRE_SAME_KEY=false`
   await sync(open)
   assert.equal(await request(2380, '/members', shop), 200)
@@ -79,7 +96,7 @@ test("an upgrade closes the peer port to the issuer's other certificates, and fa
   await assert.rejects(request(2380, '/members', shop), /socket hang up|ECONNRESET/)
 
   await writes.assertUndisturbedBy(async () => {
-    await renewAndWait(manager, 'peer')
+    await renewAndWait('peer')
     await release.plane.kubectl('delete', 'pod', 'keelson-1')
     await release.rolledOut()
     await sync(open)
@@ -89,16 +106,14 @@ test("an upgrade closes the peer port to the issuer's other certificates, and fa
 test("the guide's move to the controller's CA never opens the peer port to the issuer's other certificates", {
   skip,
 }, async (t) => {
-  const { manager } = setUp(t)
+  cleanUpAfter(t)
   const { plane } = release
-  const issuerRef = { name: 'company' }
-  await manager.issue({ secretName: 'company', commonName: 'company', isCA: true, issuerRef })
-  const shop = await manager.issue({ secretName: 'shop', commonName: 'keelson-peer', dnsNames: [host], issuerRef })
-  const values = `${small},tls.peer.mode=certManager,tls.certManager.issuerRef.name=company`
-  await manager.install(values)
+  const shop = await issueForShop()
+  const values = `${small},tls.peer.mode=certManager,${company}`
+  await release.install(values)
   await release.rolledOut()
   const assertClosed = async (): Promise<void> => {
-    const ca = shop.ca + (await manager.read('keelson-peer-tls'))?.ca
+    const ca = shop.ca + (await manager.read('keelson-peer-tls')).ca
     await assert.rejects(request(2380, '/members', { ...shop, ca }), /socket hang up|ECONNRESET|alert/)
   }
   const steps = guideSections('kubernetes-production.md').get('cert-manager') ?? []
@@ -124,7 +139,7 @@ test("the guide's move to the controller's CA never opens the peer port to the i
     await assertClosed()
     assert.match(await release.upgrade('--dry-run=server', 'extraFlags.peer-require-same-key=null'), /SAME_KEY/)
     await run(deleteSecret)
-    const { cert } = await eventually('the Secret is created', () => manager.read('keelson-peer-tls'))
+    const { cert } = await manager.read('keelson-peer-tls')
     for (const pod of ['keelson-0', 'keelson-1', 'keelson-2']) {
       const read = () => plane.kubectl('exec', pod, '--', 'cat', '/tls/peer/tls.crt')
       await eventually('the certificate arrives', async () => (await read()) === cert || undefined)
@@ -137,20 +152,21 @@ test("the guide's move to the controller's CA never opens the peer port to the i
 })
 
 test("an application's certificate outlasts a renewal of the release's CA", { skip }, async (t) => {
-  const { manager, sync } = setUp(t)
+  cleanUpAfter(t)
   await sync('replicaCount=1,tls.peer.mode=certManager,tls.client.mode=certManager,tls.client.requireCertificate=true')
   const shop = await manager.issue({ secretName: 'shop', commonName: 'shop', issuerRef: { name: 'keelson-client' } })
-  await renewAndWait(manager, 'client', 'keelson-client-ca')
+  await manager.renew('keelson-client-ca')
+  await renewAndWait('client')
   assert.equal(await request(2379, '/version', shop), 200)
   await waitForControllerCondition(release.plane, 'CertificatesSynced', /^Synced/)
 })
 
 test("a switch from auto keeps the controller's CA, or restores it as the status advises", { skip }, async (t) => {
-  const { manager, sync } = setUp(t)
+  cleanUpAfter(t)
   await sync('replicaCount=1,tls.client.mode=auto', oldChart)
   const given = { ca: (await release.clientFile('ca.crt')).toString() }
   await sync('replicaCount=1,tls.client.mode=certManager')
-  await renewAndWait(manager, 'client', 'keelson-client-ca')
+  await renewAndWait('client')
   assert.equal(await request(2379, '/version', given), 200)
 
   // Without a cluster, the chart cannot tell these values from those of a release that cert-manager has always served.
@@ -159,6 +175,6 @@ test("a switch from auto keeps the controller's CA, or restores it as the status
   await waitForControllerCondition(release.plane, 'Settled', /^Degraded: .*keelson-client-ca .*caKeeper=controller/)
   await sync(`${both},tls.certManager.caKeeper=controller`)
   await waitForControllerCondition(release.plane, 'Settled', /^Healthy/)
-  await renewAndWait(manager, 'client')
+  await renewAndWait('client')
   assert.equal(await request(2379, '/version', given), 200)
 })

@@ -1,0 +1,79 @@
+// Runs cert-manager's admission webhook and its controllers for the CA and self-signed issuers, in one process.
+// The published module has no main package.
+package main
+
+import (
+	"context"
+	"flag"
+	"log"
+	"time"
+
+	"github.com/cert-manager/cert-manager/internal/webhook"
+	"github.com/cert-manager/cert-manager/pkg/controller"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/approver"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/ca"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/selfsigned"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/issuing"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/keymanager"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/readiness"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/requestmanager"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/revisionmanager"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/certificates/trigger"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/clusterissuers"
+	_ "github.com/cert-manager/cert-manager/pkg/controller/issuers"
+	_ "github.com/cert-manager/cert-manager/pkg/issuer/ca"
+	_ "github.com/cert-manager/cert-manager/pkg/issuer/selfsigned"
+	"github.com/cert-manager/cert-manager/pkg/logs"
+	"github.com/cert-manager/cert-manager/pkg/webhook/options"
+	runtimelog "sigs.k8s.io/controller-runtime/pkg/log"
+)
+
+var (
+	kubeconfig = flag.String("kubeconfig", "", "the cluster's kubeconfig file")
+	port       = flag.Int("secure-port", 0, "the webhook's port")
+	certFile   = flag.String("tls-cert-file", "", "the webhook's certificate")
+	keyFile    = flag.String("tls-private-key-file", "", "the webhook's key")
+	ownerRef   = flag.Bool("enable-certificate-owner-ref", false, "make each Certificate the owner of its Secret")
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func runWebhook(ctx context.Context) error {
+	config := must(options.NewWebhookConfiguration())
+	config.KubeConfig, config.SecurePort = *kubeconfig, int32(*port)
+	config.HealthzPort, config.MetricsListenAddress = 0, "0"
+	config.TLSConfig.Filesystem.CertFile, config.TLSConfig.Filesystem.KeyFile = *certFile, *keyFile
+	return must(webhook.NewCertManagerWebhookServer(logs.Log, *config)).Run(ctx)
+}
+
+// startControllers uses the defaults of cert-manager's own program.
+func startControllers(ctx context.Context) {
+	var settings controller.ContextOptions
+	settings.Kubeconfig, settings.ClusterResourceNamespace = *kubeconfig, "cert-manager"
+	settings.KubernetesAPIQPS, settings.KubernetesAPIBurst = 20, 50
+	settings.EnableOwnerRef = *ownerRef
+	settings.CopiedAnnotationPrefixes = []string{"*", "-kubectl.kubernetes.io/", "-fluxcd.io/", "-argocd.argoproj.io/"}
+	settings.CertificateRequestMinimumBackoffDuration = time.Hour
+	settings.CertificateRequestMaximumBackoffDuration = 32 * time.Hour
+	factory := must(controller.NewContextFactory(ctx, settings))
+	for name, create := range controller.Known() {
+		each := must(create(factory))
+		go func() { log.Fatal(name, ": ", each.Run(5, ctx)) }()
+	}
+	shared := must(factory.Build())
+	shared.SharedInformerFactory.Start(ctx.Done())
+	shared.KubeSharedInformerFactory.Start(ctx.Done())
+}
+
+func main() {
+	flag.Parse()
+	runtimelog.SetLogger(logs.Log)
+	ctx := logs.NewContext(context.Background(), logs.Log)
+	startControllers(ctx)
+	log.Fatal(runWebhook(ctx))
+}
