@@ -11,6 +11,7 @@ import { type Buildah, createBaseImages, output } from '../support/base-images.t
 import { freePorts } from '../support/free-port.ts'
 import { imageEngineVersion } from '../support/image-engine.ts'
 import { cacheReports } from '../support/image-programs.ts'
+import { stepTimeoutMs } from '../support/install.ts'
 import { projectRoot } from '../support/installation.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { runCommand } from '../support/run-command.ts'
@@ -117,6 +118,8 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
     )
   }
 
+  // One of the engine's tests starts a program from `.cache/tests`, which any run of the test runner brings up to date.
+  output(process.execPath, 'test/run.mjs', 'src/base/assert.test.ts')
   // The other suites use another build of this RocksDB release.
   const script = [
     'mount --rbind /dev "$0/dev" && mount --bind /proc "$0/proc" && mount --bind "$1" "$0/mnt"',
@@ -124,8 +127,12 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
     'exec unshare --root="$0" --wd=/mnt env -i PATH=/usr/local/bin:/usr/bin node --test --test-concurrency=2 "$2"',
   ]
   const engineTests = 'src/storage/engine/**/!(faults).test.ts'
-  assert.match(
-    output('unshare', '--mount', 'sh', '-ec', script.join('\n'), root, projectRoot, engineTests),
-    /pass [1-9]/,
+  const { status, stdout } = await runCommand(
+    'unshare',
+    ['--mount', 'sh', '-ec', script.join('\n'), root, projectRoot, engineTests],
+    { limitMs: stepTimeoutMs },
   )
+  process.stdout.write(stdout)
+  assert.equal(status, 0)
+  assert.match(stdout, /pass [1-9]/)
 })
