@@ -234,9 +234,12 @@ export async function checkSameCluster(options: SameClusterOptions): Promise<voi
 }
 
 /** @throws StartupError if the verdict is an exit */
-function decide<Question extends keyof StartFacts>(question: Question, facts: StartFacts[Question]): StartVerdict {
+function decide<Question extends keyof StartFacts>(
+  question: Question,
+  facts: StartFacts[Question],
+): StartVerdict<Question> {
   const verdict = judgeStart(question, facts)
-  const { action, message } = verdict
+  const { action, message }: StartVerdict = verdict
   if (typeof action === 'object') throw new StartupError(action.exit, defined(message, 'an exit has a message'))
   return verdict
 }

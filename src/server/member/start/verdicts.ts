@@ -16,18 +16,31 @@ import type { startupExitCodes } from '../directory/startup-error.ts'
 /** The default of `--initial-advertise-peer-urls`. Configuration templates also spell it out. */
 export const unsetUrl = 'http://localhost:2380'
 
-type Action =
-  | 'proceed'
-  /** Ask again. */
-  | 'wait'
-  /** Ask again, and do not vote meanwhile. */
-  | 'abstain'
-  /** Keep the data, and exit with `HistoryDiverged`, whose code is `dataLost`. A pod waits in quarantine instead. */
-  | 'outvoted'
-  | { readonly exit: keyof typeof startupExitCodes }
+interface Exit {
+  readonly exit: keyof typeof startupExitCodes
+}
 
-export interface StartVerdict {
-  readonly action: Action
+/**
+ * The actions that the caller of each question handles.
+ *
+ * - `wait`: ask again.
+ * - `abstain`: ask again, and do not vote meanwhile.
+ * - `outvoted`: keep the data, and exit with `HistoryDiverged`, whose code is `dataLost`. A pod waits in quarantine instead.
+ */
+interface StartActions {
+  readonly isClusterDown: 'proceed' | Exit
+  readonly mayRejoin: 'proceed' | 'wait' | 'outvoted'
+  readonly isJoinFlagStale: 'proceed'
+  readonly hasLostData: 'proceed' | Exit
+  readonly hasSameSkip: 'proceed' | 'wait' | Exit
+  readonly isNew: 'proceed' | 'wait'
+  readonly isHistoryInDoubt: 'proceed' | 'wait'
+  readonly hasSameHistory: 'proceed' | 'wait' | 'abstain' | 'outvoted'
+  readonly isSameCluster: 'proceed' | 'wait' | Exit
+}
+
+export interface StartVerdict<Question extends keyof StartFacts = keyof StartFacts> {
+  readonly action: StartActions[Question]
   /** The error of an exit, or a warning. */
   readonly message: string | undefined
 }
@@ -95,12 +108,16 @@ export interface StartFacts {
   }
 }
 
-type Row<Facts> = readonly [applies: (facts: Facts) => boolean, action: Action, message?: (facts: Facts) => string]
+type Row<Question extends keyof StartFacts> = readonly [
+  applies: (facts: StartFacts[Question]) => boolean,
+  action: StartActions[Question],
+  message?: (facts: StartFacts[Question]) => string,
+]
 
 const otherwise = (): boolean => true
 
 // biome-ignore format: one row per verdict
-const table: { readonly [Question in keyof StartFacts]: readonly Row<StartFacts[Question]>[] } = {
+const table: { readonly [Question in keyof StartFacts]: readonly Row<Question>[] } = {
   // `--force-new-cluster` must not start a second cluster with the ID of one that is still running.
   isClusterDown: [
     [(f) => f.url === undefined,           'proceed'],
@@ -185,7 +202,7 @@ const table: { readonly [Question in keyof StartFacts]: readonly Row<StartFacts[
 export function judgeStart<Question extends keyof StartFacts>(
   question: Question,
   facts: StartFacts[Question],
-): StartVerdict {
+): StartVerdict<Question> {
   const row = table[question].find(([applies]) => applies(facts))
   const [, action, describe] = defined(row, 'the last row of a question always applies', question)
   return { action, message: describe?.(facts) }
