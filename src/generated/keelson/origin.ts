@@ -30,6 +30,7 @@ import {
   writeUtf8,
 } from '../runtime/writer.ts'
 
+/** Add no field that serves another feature than the lineage of backups: every member must merge this record alike, also beside the last release. */
 export interface Origin {
   /** Random, in hex. Empty until the log has assigned it. */
   readonly id: string

@@ -124,6 +124,7 @@ export function fromJsonConditionRequest(json: unknown, depth = 0): ConditionReq
   }
 }
 
+/** Add no field that serves another feature than repairs and the check of a start. Give that feature a call of its own. */
 export interface ConditionResponse {
   /** The condition of the member's data, by its name in src/server/member/condition/permits.ts. */
   readonly condition: string

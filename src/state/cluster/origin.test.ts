@@ -2,17 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Random } from '../../../test/support/random.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
+import { countsAsNew, trackMembers, wasIfNewActive } from './fit-settings.ts'
 import {
   adoptedOrigin,
-  countsAsNew,
   deriveOrigin,
   emptyOrigin,
   hasMissedUpdate,
   mergeOrigin,
   promoteOrigin,
   startsMax,
-  trackMembers,
-  wasIfNewActive,
 } from './origin.ts'
 
 test('members agree on the first ID and on all starts after any series of upgrades, returns and promotions', () => {

@@ -14,14 +14,8 @@
  *     the same ID. The exception is a replica, whose leader announces `inheritsIfNew` once its source has confirmed it.
  */
 import { assert } from '../../base/assert.ts'
-import { hexId } from '../../base/bytes.ts'
-import {
-  type MemberSettings,
-  type MemberStart,
-  Origin,
-  type OriginAnnouncement,
-  type Predecessor,
-} from '../../generated/keelson/origin.ts'
+import { type MemberStart, Origin, type OriginAnnouncement, type Predecessor } from '../../generated/keelson/origin.ts'
+import { type IfNewMark, ifNewMarks, lacksSettings, mergeSettings, wasIfNewActive } from './fit-settings.ts'
 
 export type OriginKind = 'empty' | 'restored' | 'forced' | 'replica' | 'promoted' | 'adopted'
 
@@ -52,40 +46,6 @@ export interface Provenance {
 
 export function isKind(origin: Origin | undefined, kind: OriginKind): boolean {
   return origin?.kind === kind
-}
-
-/** The fields of a record that each let `--compact-to-fit=if-new` remove history. */
-const ifNewMarks = ['isFoundedEmpty', 'inheritsIfNew'] as const
-type IfNewMark = (typeof ifNewMarks)[number]
-
-/** True if the log has recorded that `--compact-to-fit=if-new` applies to the store. */
-export function countsAsNew(origin: Origin): boolean {
-  return origin.id !== '' && ifNewMarks.some((mark) => origin[mark])
-}
-
-/** The recorded `--compact-to-fit` of each voter. A learner never leads, so it never compacts. A store of release 0.7 has none. */
-export function listVoterSettings({ memberSettings }: Origin): string[] {
-  return memberSettings.filter(({ isLearner }) => !isLearner).map(({ compactToFit }) => compactToFit)
-}
-
-/**
- * True if `--compact-to-fit=if-new` was active on a voter of the store. An interrupted forced new cluster derives from a record
- * that has no ID yet.
- * @param assumedSetting counts if no setting is recorded
- */
-export function wasIfNewActive(origin: Origin = adoptedOrigin, assumedSetting = 'if-new'): boolean {
-  if (origin.id === '') return origin.inheritsIfNew
-  const recorded = listVoterSettings(origin)
-  return countsAsNew(origin) && (recorded.length > 0 ? recorded : [assumedSetting]).includes('if-new')
-}
-
-/** Drops the settings of removed members, and updates the roles of the others. */
-export function trackMembers(origin: Origin, members: readonly { id: bigint; isLearner: boolean }[]): Origin {
-  if (origin.memberSettings.length === 0) return origin
-  const memberSettings = origin.memberSettings.flatMap((settings) =>
-    members.filter(({ id }) => hexId(id) === settings.memberId).map(({ isLearner }) => ({ ...settings, isLearner })),
-  )
-  return { ...origin, memberSettings }
 }
 
 /** Returns the record only if the log has assigned its ID. */
@@ -151,8 +111,7 @@ export function mergeOrigin(
   clusterId: string,
   isUnwritten = false,
 ): Origin {
-  const { origin: announced = adoptedOrigin, nonce, timeMs, memberId, compactToFit, quotaBytes } = announcement
-  const settings = compactToFit === '' ? [] : [{ memberId, index, compactToFit, quotaBytes, isLearner: false }]
+  const { origin: announced = adoptedOrigin, nonce, timeMs } = announcement
   const assign = (origin: Origin): Origin => ifAssigned(origin) ?? { ...origin, id: nonce, timeMs, index, clusterId }
   const [ours, theirs] = [assign(own), assign(announced)]
   const { id, index: assignedAt } = ours.index < theirs.index ? ours : theirs
@@ -168,24 +127,16 @@ export function mergeOrigin(
     ...{ ...later, id, index: assignedAt, starts },
     isFoundedEmpty: isKind(later, 'empty') && isFoundedEmpty,
     inheritsIfNew: establishes('inheritsIfNew') || isKnown('inheritsIfNew'),
-    memberSettings: keepLatestSettings([...own.memberSettings, ...announced.memberSettings, ...settings]),
+    memberSettings: mergeSettings(own, announcement, index),
   }
-}
-
-function keepLatestSettings(all: readonly MemberSettings[]): MemberSettings[] {
-  const byMember = new Map(all.toSorted((a, b) => a.index - b.index).map((each) => [each.memberId, each]))
-  return [...byMember.values()].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))
 }
 
 /** True if the announcing member has missed an update while it ran an earlier release, and needs to hear `own`. */
 export function hasMissedUpdate(own: Origin, announcement: OriginAnnouncement): boolean {
-  const { origin = adoptedOrigin, appliedIndex, compactToFit } = announcement
+  const { origin = adoptedOrigin, appliedIndex } = announcement
   if (origin.id !== '' && origin.version < own.version) return true
   if (own.id !== '' && origin.id === own.id && ifNewMarks.some((mark) => own[mark] && !origin[mark])) return true
-  const isMissed = ({ index }: MemberSettings): boolean =>
-    index <= appliedIndex && !origin.memberSettings.some((each) => each.index === index)
-  // For stored logs: an announcement of release 0.7 has no setting.
-  if (compactToFit !== '' && own.memberSettings.some(isMissed)) return true
+  if (lacksSettings(own, announcement)) return true
   return own.starts.some((start) => start.index <= appliedIndex && lacksStart(origin, start))
 }
 

@@ -18,8 +18,8 @@ import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type CommandRequest, type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
+import { countsAsNew } from '../../../state/cluster/fit-settings.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
-import { countsAsNew } from '../../../state/cluster/origin.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
@@ -181,7 +181,7 @@ export class FitCompactor {
     this.#sampleRevision()
     this.memoryWaits.tick()
     this.watched.tick()
-    machine.store.state.pins.isSpaceShort = this.isEnabled && this.#isSpaceShort
+    machine.store.setSpaceShort(this.isEnabled && this.#isSpaceShort)
     if (!this.isEnabled) {
       this.#explainOff()
       return

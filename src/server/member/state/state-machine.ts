@@ -629,7 +629,7 @@ export class StateMachine {
   }
 
   #updateQuotaRules(): void {
-    this.store.state.usage.hasAllowance = this.membership.protocolLevel >= ProtocolLevel.QuotaAllowance
+    this.store.setQuotaAllowance(this.membership.protocolLevel >= ProtocolLevel.QuotaAllowance)
   }
 
   #applyQuotaSet(request: QuotaSetRequest): Outcome<unknown> {

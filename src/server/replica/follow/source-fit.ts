@@ -6,7 +6,7 @@ import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.
 import { ExplorerService } from '../../../generated/keelson/explorer.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import type { RevertForecast } from '../../../protocols/api/calls/member-port.ts'
-import { countsAsNew, listVoterSettings, wasIfNewActive } from '../../../state/cluster/origin.ts'
+import { countsAsNew, listVoterSettings, wasIfNewActive } from '../../../state/cluster/fit-settings.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
 /** Returns the cause if the writes could make the source remove the revision. */
