@@ -64,6 +64,15 @@ for (const [name, view] of Object.entries(rowReaders)) {
   })
 }
 
+test('a view of an older row does not free a newer row that still has a reader', async () => {
+  const { store } = await TestStore.open({ valueCacheBytes: 0 })
+  for (const key of ['older', 'newer']) store.applyPut({ ...putOf(key, ''), value })
+  const { unflushed } = store.state.log
+  const rows = [3, 2].map((revision) => defined(unflushed.get(revision, 0), 'the row is unflushed'))
+  unflushed.dropTo(3)
+  for (const row of rows) assert.ok(decodeRow(row).value.equals(value))
+})
+
 const removals: Record<string, (cache: ValueCache, slot: number) => void> = {
   replaced: (cache, slot) => cache.set(slot, Buffer.from('small')),
   deleted: (cache, slot) => cache.delete(slot),
