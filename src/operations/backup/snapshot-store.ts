@@ -13,7 +13,10 @@ import { createTemporaryFile } from './temporary-file.ts'
 const chunkBytes = 8 << 20
 
 export interface StoredSnapshot extends SizedFile {
-  /** Announces many small reads in no order. A remote file then downloads itself. */
+  /**
+   * Call it before many small reads at random offsets, such as a walk through the pages of a database. In S3, each of them would be a request,
+   * so the snapshot is downloaded to a temporary file, which serves the later reads. A local file lacks this method.
+   */
   readonly expectScatteredReads?: () => Promise<void>
 }
 

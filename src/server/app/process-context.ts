@@ -60,7 +60,7 @@ export async function openProcessContext(
     tlsUnusableUpdates: () => [tls.client, tls.peer].filter((side) => side?.isStale()).length,
     tlsSharedCa: () => Number(hasSharedCa(tls)),
   })
-  const access = await loadAccessConfig(config, realEntropy, logger.child('access/access.ts'))
+  const access = await loadAccessConfig(config, realEntropy, logger.child('server/app/load-access-config.ts'))
   started.push({ name: 'the password hashing threads', stop: () => access.passwords.close() })
   const regions = config.cRaft && new (await import('./regions.ts')).CRaftRuntime(config.cRaft, metrics)
   return { config, logger, metrics, regions, tracer: tracing?.tracer, tls, access }
@@ -132,7 +132,7 @@ function observers({ config, logger, metrics }: ProcessContext): Observers {
       metrics.backendWrite.observe(seconds)
     },
     observe: memberObserver(metrics, realClock),
-    onApplied: applyObserver(metrics, logger.child('state/state-machine.ts'), config.warningApplyMs),
+    onApplied: applyObserver(metrics, logger.child('server/member/state/state-machine.ts'), config.warningApplyMs),
     onStatus: ({ phase, repairs }, condition) => {
       metrics.memberCondition.clear()
       metrics.memberCondition.with(condition.current).value = 1

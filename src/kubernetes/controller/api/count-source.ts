@@ -21,7 +21,8 @@ export function findCountSource({ managedFields = [], annotations = {} }: V1Obje
   if (annotations[metadataKeys.externalReplicas] !== undefined) return 'defaulted'
   const lastApplied = annotations[lastAppliedKey]
   if (lastApplied !== undefined) return /"replicas":\d/.test(lastApplied) ? 'manifest' : 'defaulted'
-  // A post-renderer may have dropped the chart's count, so a count of 1 needs the chart's word.
+  // Kubernetes sets a missing count to 1, and a Helm post-renderer can remove the count from the manifest. So the chart repeats its count
+  // in an annotation. With `spec.replicas: 1`, the annotation "1" shows that the user chose one member, and "3" that the count was removed.
   const chartReplicas = annotations[metadataKeys.chartReplicas]
   if (chartReplicas === undefined) return 'unknown'
   return chartReplicas === '1' ? 'manifest' : 'defaulted'

@@ -48,7 +48,10 @@ export interface CorruptionCheckOptions {
 
 /** A peer may take this many times as long for a hash as this member, on top of the call timeout. */
 const slowPeerFactor = 4
-/** Only ends a call that nobody waits for. It is about a fiftieth of the usual speed. */
+/**
+ * The check stops waiting for a slow peer by `slowPeerFactor`, but its call stays open and needs a deadline. That deadline assumes this hashing
+ * speed, about a fiftieth of the usual one, so that it never fails a peer that works: for a store of 1 GB, it adds 500 seconds.
+ */
 const hashedBytesPerMsMin = 2_000
 
 export class CorruptionCheck {

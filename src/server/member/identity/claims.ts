@@ -32,7 +32,9 @@ function findMatch(own: DirectoryClaim, peer: DirectoryClaim): Match {
 
 function hasOtherOrigin({ origin }: DirectoryClaim, { origin: other }: DirectoryClaim): boolean {
   if (origin.id === '' || other.id === '' || origin.id === other.id || origin.kind === 'adopted') return false
-  // For stored data: a directory of release 0.5 adopts its own origin for its peers' history, but never before theirs was assigned.
+  // For stored data. Release 0.5 keeps no origin, so an upgraded directory makes up an `adopted` one, whose ID differs from its peers' even if
+  // it has their data. The times tell the cases apart. If the peers' origin was assigned at 10:00, a directory that adopted one at 11:00
+  // may be a member that was upgraded late. One that adopted at 09:00 existed before their history began, so it belongs to another one.
   return other.kind !== 'adopted' || origin.timeMs > other.timeMs
 }
 
