@@ -119,20 +119,22 @@ tls:
     mode: '' # auto (if empty), certManager, secret or off; without TLS, anyone who can read NAME-lifecycle or alter traffic controls the cluster
     existingSecret: ''
     transition: false # an intermediate step between off and another mode
+    trustedCas: '' # the old and the new CA in PEM, while a CA is replaced
   client:
     mode: '' # off (if empty), auto, certManager or secret
     existingSecret: ''
     requireCertificate: false
     transition: false # serve with and without TLS while clients switch
     extraHosts: [] # external names and addresses
+    trustedCas: ''
   auto:
     duration: 2160h
     authorityDuration: 87600h
   certManager:
-    issuerRef: {} # if empty, the release creates its own CA
+    issuerRef: {} # if empty, the release creates its own CA; an issuer that others share can sign a certificate for root
     caKeeper: '' # or controller, certManager; set it under Argo CD
     duration: 2160h
-    renewBefore: 720h
+    renewBefore: 720h # a third of the duration if that is under 1440h, or if empty
 
 auth:
   enabled: ''

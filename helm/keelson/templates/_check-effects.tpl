@@ -24,7 +24,7 @@ clients. Instead, each switch has the default '', so that an explicit `false`, `
 {{- $useBackups := "no snapshots are saved: set backup.enabled=true, or backup.enabled=false to run without them" -}}
 {{- /* A row rejects each of its `paths` that is set and differs from its default, unless the row is `met`. */ -}}
 {{- $rows := list
-  (dict "met" $tls.client.mode "paths" "tls.client.requireCertificate tls.client.existingSecret tls.client.extraHosts"
+  (dict "met" $tls.client.mode "paths" "tls.client.requireCertificate tls.client.existingSecret tls.client.extraHosts tls.client.trustedCas"
     "so" "any client is served without TLS: set tls.client.mode to auto, certManager or secret, or tls.client.mode=off to keep plain text")
   (dict "met" $tls.peer.mode "paths" "tls.peer.existingSecret"
     "so" "the peers get the controller's certificates: set tls.peer.mode=secret, or tls.peer.mode=auto to keep those")

@@ -36,9 +36,9 @@
 {{- define "keelson.jobPodMetadata" -}}
 labels:
   {{- include "keelson.labels" (dict "root" .root "component" "script" "labels" .labels) | nindent 2 }}
-{{- with .root.Values.jobPodAnnotations }}
+{{- with include "keelson.annotationsWithTrust" (dict "root" .root "sides" (list "client") "annotations" .root.Values.jobPodAnnotations) }}
 annotations:
-  {{- toYaml . | nindent 2 }}
+  {{- . | nindent 2 }}
 {{- end }}
 {{- end }}
 
@@ -102,7 +102,7 @@ volumes:
     emptyDir: {}
   {{- if include "keelson.hasClientTls" .root }}
   - name: client-tls
-    secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" .root "side" "client") }} }
+    {{- include "keelson.tlsVolume" (dict "root" .root "side" "client") | nindent 4 }}
   {{- end }}
   {{- with include "keelson.loginVolume" .root | fromJson }}
   - name: login

@@ -6,6 +6,8 @@ export const memberPod = {
   urlVariable: 'KEELSONCTL_MEMBER_URL',
   /** The files are `ca.crt`, `tls.crt` and `tls.key`. */
   clientTls: { volume: 'client-tls', path: '/tls/client' },
+  /** While a CA is replaced, this annotation holds that `ca.crt`, and the volume is a projection. */
+  trustedCasAnnotation: 'keelson/trusted-client-cas',
   /** The files are `password`, and `username` unless the user is root. */
   login: { volume: 'login', path: '/login' },
   /** The age private key for restores. */

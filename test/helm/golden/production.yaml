@@ -956,6 +956,10 @@ metadata:
     app.kubernetes.io/component: member
     app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
 spec:
   isCA: true
   commonName: keelson peer authority
@@ -1010,6 +1014,10 @@ metadata:
     app.kubernetes.io/component: member
     app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
 spec:
   isCA: true
   commonName: keelson client authority

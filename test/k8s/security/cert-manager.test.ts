@@ -43,16 +43,16 @@ function cleanUpAfter(t: TestContext): void {
   })
 }
 
-/** Applies the rendered chart, and prunes the objects of cert-manager that it no longer has. */
+/** Applies the rendered chart, and prunes the Issuers that it no longer has. */
 async function sync(values: string, chart = chartFolder): Promise<void> {
   const { plane } = release
   const rendered = await plane.helm('template', 'keelson', chart, '--skip-tests', `--set=${small},${values}`)
   const manifests = parseManifests(rendered)
   await plane.apply(...manifests)
-  for (const kind of ['Certificate', 'Issuer']) {
-    const kept = manifests.filter((each) => each.kind === kind).map(({ metadata }) => `metadata.name!=${metadata.name}`)
-    await plane.kubectl('delete', kind, '--selector=app.kubernetes.io/instance=keelson', `--field-selector=${kept}`)
-  }
+  const kept = manifests
+    .filter(({ kind }) => kind === 'Issuer')
+    .map(({ metadata }) => `metadata.name!=${metadata.name}`)
+  await plane.kubectl('delete', 'issuers', '--selector=app.kubernetes.io/instance=keelson', `--field-selector=${kept}`)
   await eventually('the rollout', () => release.rolledOut().then(() => true), longLimitMs)
   await plane.kubectl('rollout', 'status', 'deployment')
 }

@@ -27,9 +27,9 @@ spec:
         {{- with .Values.commonLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with $archive.podAnnotations }}
+      {{- with include "keelson.annotationsWithTrust" (dict "root" . "sides" (list "client") "annotations" $archive.podAnnotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       {{- $keep := ternary (toString $archive.keep) "7d" (hasKey $archive "keep") }}

@@ -21,9 +21,9 @@ spec:
         {{- with .Values.commonLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.controller.podAnnotations }}
+      {{- with include "keelson.annotationsWithTrust" (dict "root" . "sides" (list "peer") "annotations" .Values.controller.podAnnotations) }}
       annotations:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
     spec:
       automountServiceAccountToken: true
@@ -148,6 +148,6 @@ spec:
         {{- end }}
         {{- if $peerFiles }}
         - name: peer-tls
-          secret: { secretName: {{ include "keelson.tlsSecret" (dict "root" . "side" "peer") }} }
+          {{- include "keelson.tlsVolume" (dict "root" . "side" "peer") | nindent 10 }}
         {{- end }}
 {{- end }}

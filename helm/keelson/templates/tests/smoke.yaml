@@ -6,8 +6,9 @@ metadata:
   labels:
     {{- include "keelson.labels" (dict "root" . "component" "script") | nindent 4 }}
   annotations:
-    {{- with merge (dict) (default dict .Values.jobPodAnnotations) (default dict .Values.commonAnnotations) }}
-    {{- toYaml . | nindent 4 }}
+    {{- $annotations := merge (dict) (default dict .Values.jobPodAnnotations) (default dict .Values.commonAnnotations) }}
+    {{- with include "keelson.annotationsWithTrust" (dict "root" . "sides" (list "client") "annotations" $annotations) }}
+    {{- . | nindent 4 }}
     {{- end }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded

@@ -24,7 +24,9 @@ kind: Certificate
 metadata:
   name: {{ $name }}-{{ $side }}-ca
   namespace: {{ $.Release.Namespace | quote }}
-  {{- include "keelson.metadata" (dict "root" $ "component" "member") | nindent 2 }}
+  {{- /* With --enable-certificate-owner-ref, cert-manager's Secret is deleted together with its Certificate. */}}
+  {{- $kept := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" "argocd.argoproj.io/compare-options" "IgnoreExtraneous" }}
+  {{- include "keelson.metadata" (dict "root" $ "component" "member" "annotations" $kept) | nindent 2 }}
 spec:
   isCA: true
   commonName: {{ $name }} {{ $side }} authority
@@ -56,7 +58,9 @@ spec:
   commonName: {{ $name }}-{{ $side }}
   secretName: {{ include "keelson.tlsSecret" (dict "root" $ "side" $side) }}
   duration: {{ $.Values.tls.certManager.duration }}
-  renewBefore: {{ $.Values.tls.certManager.renewBefore }}
+  {{- with include "keelson.renewBefore" $ }}
+  renewBefore: {{ . }}
+  {{- end }}
   {{- if and (eq $side "peer") (include "keelson.pinsPeerKey" $) }}
   # The members recognize each other by this key.
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Never }

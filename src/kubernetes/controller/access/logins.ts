@@ -97,7 +97,7 @@ export class Logins {
     let shared: Promise<SharedFiles> | undefined
     const readShared = async (): Promise<SharedFiles> => {
       shared ??= this.#secrets.readShared(connection)
-      this.#trustedCas = (await shared).tls?.data['ca.crt']
+      this.#trustedCas = (await shared).trustedCas
       return shared
     }
     const generated = new Set(record.generated)

@@ -31,6 +31,8 @@ export interface Connection {
   readonly endpoints: string
   /** The Secret with the members' `ca.crt`, if they serve TLS. */
   readonly tlsSecret?: string | undefined
+  /** PEM. Takes the place of that `ca.crt` while a CA is replaced. */
+  readonly trustedCas?: string | undefined
   /** The Secret of the CA that issues client certificates, if members require them and the controller has that CA. */
   readonly issuerSecret?: string | undefined
 }
@@ -60,7 +62,14 @@ const secretKey = { name: string, key: string }
 const accessShape = object({
   declaration: object({}),
   secrets: optional(dictionary(object({ ...secretKey, generate: boolean, copyTo: optional(object(secretKey)) }))),
-  connection: optional(object({ endpoints: string, tlsSecret: optional(string), issuerSecret: optional(string) })),
+  connection: optional(
+    object({
+      endpoints: string,
+      tlsSecret: optional(string),
+      trustedCas: optional(string),
+      issuerSecret: optional(string),
+    }),
+  ),
   rootCopy: optional(string),
 })
 /**

@@ -28,6 +28,8 @@ export interface UserSecretsOptions {
 export interface SharedFiles {
   readonly endpoints: string
   readonly tls: KubeSecret | undefined
+  /** PEM. */
+  readonly trustedCas: string | undefined
   readonly issuer: KeyPair | undefined
 }
 
@@ -53,9 +55,15 @@ export class UserSecrets {
   }
 
   /** @throws Error if a Secret is missing */
-  async readShared({ endpoints, tlsSecret, issuerSecret }: Connection): Promise<SharedFiles> {
+  async readShared({ endpoints, tlsSecret, trustedCas, issuerSecret }: Connection): Promise<SharedFiles> {
     const read = (name: string | undefined) => (name === undefined ? undefined : this.#require(name))
-    return { endpoints, tls: await read(tlsSecret), issuer: readKeyPair(await read(issuerSecret)) }
+    const tls = await read(tlsSecret)
+    return {
+      endpoints,
+      tls,
+      trustedCas: trustedCas ?? tls?.data['ca.crt'],
+      issuer: readKeyPair(await read(issuerSecret)),
+    }
   }
 
   /**
@@ -107,7 +115,7 @@ export class UserSecrets {
     const { name, key } = owner.secret
     const found = await kube.readSecret(name)
     const stored = owner.usesCertificate ? undefined : this.#choosePassword(owner, found)
-    const ca = shared.tls?.data['ca.crt']
+    const ca = shared.trustedCas
     const pair = await this.#renewCertificate(owner, readKeyPair(found), shared)
     const data = {
       endpoints: shared.endpoints,
@@ -137,12 +145,12 @@ export class UserSecrets {
   async #renewCertificate(
     owner: SecretOwner,
     current: KeyPair | undefined,
-    { tls, issuer }: SharedFiles,
+    { tls, trustedCas, issuer }: SharedFiles,
   ): Promise<KeyPair | undefined> {
     const { clock, certificateMs } = this.#options
     if (issuer === undefined || certificateMs === undefined) return undefined
     const nowMs = clock.wallMs()
-    const usable = findUsableCertificate(current, certificatesIn(tls?.data['ca.crt'] ?? ''), nowMs)
+    const usable = findUsableCertificate(current, certificatesIn(trustedCas ?? ''), nowMs)
     const commonName = owner.usesCertificate ? owner.name : undefined
     const isValid = usable !== undefined && usable.toLegacyObject().subject.CN === commonName
     // Members present a certificate of a new CA only once all of them trust it.

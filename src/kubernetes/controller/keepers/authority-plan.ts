@@ -1,9 +1,9 @@
 /**
  * Decides about a CA from which cert-manager issues the members' certificate.
  *
- * cert-manager puts only the signing CA into `ca.crt`, so two CAs cannot overlap. The CA must therefore keep its *identity* for good: its
- * key, its name and its key identifier, which are what verifiers compare. A change goes unnoticed until the members' certificate is
- * renewed, weeks later. Until then, the members' `ca.crt` still shows the CA that clients were given.
+ * cert-manager puts only the signing CA into `ca.crt`, so only an operator can make two CAs overlap. The CA must therefore keep its
+ * *identity*: its key, its name and its key identifier, which are what verifiers compare. A change goes unnoticed until the members'
+ * certificate is renewed, weeks later. Until then, the members' `ca.crt` shows the CA that clients were given.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { KeyPair } from '../../../platform/io/x509.ts'

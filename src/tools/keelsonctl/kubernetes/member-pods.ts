@@ -16,6 +16,8 @@ export interface MemberPod {
   readonly isReady: boolean
   readonly isLeader: boolean
   readonly tlsSecret: string | undefined
+  /** PEM. Takes the place of the Secret's `ca.crt`. */
+  readonly trustedCas: string | undefined
   readonly login: V1SecretVolumeSource | undefined
 }
 
@@ -25,7 +27,8 @@ export function toMemberPods({ metadata, spec, status }: V1Pod): MemberPod[] {
   const container = spec?.containers.find((each) => each.name === memberPod.container)
   const statefulSet = parsePodName(name)?.set
   if (container === undefined || statefulSet === undefined) return []
-  const secretOf = (volume: string) => spec?.volumes?.find((each) => each.name === volume)?.secret
+  const volumeOf = (volume: string) => spec?.volumes?.find((each) => each.name === volume)
+  const tls = volumeOf(memberPod.clientTls.volume)
   // While TLS is being switched, the port accepts both. The advertised scheme is the one that all pods accept.
   const isSecure = container.args?.some((arg) => arg.startsWith('--advertise-client-urls=https:')) ?? false
   const port = container.ports?.find((each) => each.name === 'client')?.containerPort ?? 2379
@@ -38,8 +41,9 @@ export function toMemberPods({ metadata, spec, status }: V1Pod): MemberPod[] {
       url: `${isSecure ? 'https' : 'http'}://${name}.${spec?.subdomain}.${namespace}.svc:${port}`,
       isReady: isReady && deletionTimestamp === undefined,
       isLeader: labels[metadataKeys.role] === 'leader',
-      tlsSecret: secretOf(memberPod.clientTls.volume)?.secretName,
-      login: secretOf(memberPod.login.volume),
+      tlsSecret: tls?.secret?.secretName ?? tls?.projected?.sources?.[0]?.secret?.name,
+      trustedCas: metadata?.annotations?.[memberPod.trustedCasAnnotation],
+      login: volumeOf(memberPod.login.volume)?.secret,
     },
   ]
 }

@@ -40,6 +40,7 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
   })
   // During a rollout, only some pods have a new Secret.
   const tlsSecret = pods.find((pod) => pod.url.startsWith('https:'))?.tlsSecret
+  const trustedCas = pods.find((pod) => pod.trustedCas !== undefined)?.trustedCas
   const login = pods.find((pod) => pod.login !== undefined)?.login
   return {
     statefulSet: first.statefulSet,
@@ -54,7 +55,8 @@ export async function findRelease(namespace: KubeNamespace, selection: ReleaseSe
         'pass --cacert, and --cert and --key if members require them',
       )
       if (secret === undefined) throw new Failure(ExitCode.Error, `the Secret ${tlsSecret} does not exist yet`)
-      return { ca: secret.get('ca.crt'), cert: secret.get('tls.crt'), key: secret.get('tls.key') }
+      const ca = trustedCas === undefined ? secret.get('ca.crt') : Buffer.from(trustedCas)
+      return { ca, cert: secret.get('tls.crt'), key: secret.get('tls.key') }
     },
     async login() {
       if (login?.secretName === undefined) return readRootCopy(namespace, first.statefulSet)
