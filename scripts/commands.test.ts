@@ -40,6 +40,7 @@ test('every tool that cannot be installed is reported, and the command fails', (
     'release',
     'etcd',
     'older-etcd',
+    'raft-scenarios',
     'helm',
     'image-engine',
     'kubernetes',

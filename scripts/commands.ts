@@ -36,6 +36,10 @@ const groups: Readonly<Record<string, Group>> = {
       release: ['scripts/build-release.ts', 'build the previous release, or the given versions or git revisions'],
       etcd: ['test/conformance/etcd-cli.ts', 'build etcd, etcdctl and etcdutl (needs Go)'],
       'older-etcd': ['test/conformance/older-etcd-cli.ts', 'build etcd 3.5 and 3.6, for the replica tests (needs Go)'],
+      'raft-scenarios': [
+        'test/raft/install-scenarios-cli.ts',
+        "install the scenarios of etcd's Raft library (needs Go)",
+      ],
       helm: ['scripts/build-helm.ts', 'build Helm (needs Go)'],
       'image-engine': [
         'test/deploy/image-engine-cli.ts',

@@ -128,10 +128,11 @@ const commands: Record<string, Command> = {
     group.network.push(message)
     return describeMessage(message)
   }),
-  'set-randomized-election-timeout': (_, args) => {
-    // No member draws a random part, so every timeout is already the shortest one.
-    if (Number(args.value('timeout')) !== electionTicks) throw new ScriptError(`the timeout must be ${electionTicks}`)
-  },
+  'set-randomized-election-timeout': atMember((member, args) => {
+    const extraTicks = Number(args.value('timeout')) - electionTicks
+    if (!(extraTicks >= 0)) throw new ScriptError(`the timeout must be at least ${electionTicks}`)
+    if (extraTicks > 0) member.delayElection(extraTicks)
+  }),
   stabilize: (group, { words }) =>
     group.settle(words.length === 0 ? group.members : words.map((id) => group.member(id))),
   status: atMember(({ node }) =>

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { test } from 'node:test'
 import { fastOptions } from './fast-group.ts'
 import { rewriteInteractionFile, runInteractionFile } from './interaction-runner.ts'
-import { etcdScenarioFiles, noEtcdScenarios, scenarioFiles } from './run-stanzas.ts'
+import { scenarioFiles } from './run-stanzas.ts'
 import { ScenarioGroup } from './scenario-group.ts'
 
 const own = new URL('scenarios/interaction', import.meta.url).pathname
@@ -14,13 +14,8 @@ for (const path of scenarioFiles(own)) {
 }
 
 test('every scenario runs unchanged with the fast path enabled and no eligible proposals', () => {
-  for (const path of [...scenarioFiles(own), ...etcdScenarioFiles('interaction')]) {
+  for (const path of scenarioFiles(own)) {
     const group = new ScenarioGroup({ ...fastOptions, idOf: () => undefined })
     assert.equal(runInteractionFile(path, group).join('\n'), '')
   }
 })
-
-if (noEtcdScenarios) test('interaction scenarios', { skip: noEtcdScenarios })
-for (const path of etcdScenarioFiles('interaction')) {
-  test(`scenario interaction/${basename(path)}`, () => assert.equal(runInteractionFile(path).join('\n'), ''))
-}

@@ -3,19 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, type Stanza } from './datadriven.ts'
 
-const etcdScenarios = process.env['KEELSON_RAFT_SCENARIOS'] || undefined
-
-/** The reason to skip the scenarios of etcd's Raft library, which are not part of this repository, or false. */
-export const noEtcdScenarios = etcdScenarios === undefined && 'KEELSON_RAFT_SCENARIOS is not set'
-
-/** The paths of etcd's scenarios of one kind. Empty only if `noEtcdScenarios` gives a reason. */
-export function etcdScenarioFiles(kind: 'confchange' | 'interaction' | 'quorum'): string[] {
-  if (etcdScenarios === undefined) return []
-  const files = scenarioFiles(join(etcdScenarios, kind)).filter((path) => !usesLeaseReads(path))
-  if (files.length === 0) throw new Error(`KEELSON_RAFT_SCENARIOS=${etcdScenarios} has no ${kind}/*.txt`)
-  return files
-}
-
 /** Keelson confirms every read with a quorum, so the core has no reads that rely on clocks. */
 export function usesLeaseReads(path: string): boolean {
   return readFileSync(path, 'utf8').includes('read-only=lease-based')

@@ -37,6 +37,7 @@ export class ScenarioMember {
   readonly #disk = new LogImage()
   /** As of the last Ready. */
   #hardState: HardState
+  #randomTicks = 0
 
   /** @param state the initial state; index 0 for none */
   constructor(id: MemberId, config: MemberConfig, state: Snapshot) {
@@ -45,8 +46,21 @@ export class ScenarioMember {
     this.state = state
     if (state.index > 0) this.#disk.write({ snapshot: state })
     this.#log = new Log(this.#disk.contents())
-    this.node = new ScenarioNode({ ...config, id, log: this.#log, getSnapshot: () => this.state, random: () => 0 })
+    this.node = new ScenarioNode({
+      ...config,
+      id,
+      log: this.#log,
+      getSnapshot: () => this.state,
+      random: () => this.#randomTicks,
+    })
     this.#hardState = this.node.basicStatus()
+  }
+
+  /** Lengthens the current election timeout, and starts it again. Each later timeout is the shortest one. */
+  delayElection(ticks: number): void {
+    this.#randomTicks = ticks
+    this.node.restartElectionTimer()
+    this.#randomTicks = 0
   }
 
   truncate(index: Index): void {

@@ -21,6 +21,10 @@ export class ScenarioNode extends TestNode {
     this.#imitations = config
   }
 
+  restartElectionTimer(): void {
+    this.core.timer.restart()
+  }
+
   override applyConfChange(change: ConfChange): ConfState {
     if (!this.#imitations.leadsAfterRemoval) return super.applyConfChange(change)
     this.core.follow = () => undefined

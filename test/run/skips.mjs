@@ -12,8 +12,6 @@ const allowedSkips = [
   ['test/buffers/', 'Node.js 20 frees no Buffer'],
   // The nightly stage `node` also runs this file on releases that the image does not use.
   ['test/e2e/process/code-caches.test.ts', 'before Node.js 24'],
-  // etcd's scenario files are not part of this repository.
-  ['test/raft/', 'KEELSON_RAFT_SCENARIOS is not set'],
   // Containers often have IPv6 disabled.
   ['src/kubernetes/controller/', 'no IPv6 loopback address'],
   // The clone may be in a directory that only root can read.

@@ -134,14 +134,15 @@ export const stages = {
     },
   },
   conformance: {
-    summary: 'the API, TLS and live moves, compared with etcd',
+    summary: 'the API, TLS, live moves and Raft, compared with etcd',
     tests: [
       'test/conformance/',
       'test/e2e/replica/compacted.test.ts',
       'test/e2e/replica/fragments.test.ts',
+      'test/raft/etcd-scenarios.test.ts',
       'test/tls/',
     ],
-    tools: ['etcd', 'older-etcd'],
+    tools: ['etcd', 'older-etcd', 'raft-scenarios'],
   },
   simulation: { summary: 'the simulations, with fixed seeds', tests: ['test/sim/'] },
   console: {

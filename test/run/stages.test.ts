@@ -43,6 +43,7 @@ test('the first stage runs before any tool is installed, and the last line adds 
       'test',
       'run --silent tools -- etcd',
       'run --silent tools -- older-etcd',
+      'run --silent tools -- raft-scenarios',
       'test -- --stage=conformance,simulation',
     ],
     lastLine: '11 passed, 0 failed, 2 skipped',
