@@ -3,6 +3,9 @@
  * hashes and interns them efficiently. Values remain `Buffer`s.
  */
 
+export { hexId } from './hex-id.ts'
+export { inRange, type KeyRange, keyRange, openEnd, prefixEnd } from './key-range.ts'
+
 /** Encodes a key for the wire or the disk. */
 export function keyToBytes(key: string): Buffer {
   return Buffer.from(key, 'latin1')
@@ -11,42 +14,4 @@ export function keyToBytes(key: string): Buffer {
 /** Decodes bytes as a key. */
 export function keyFromBytes(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
-}
-
-/** The zero byte. As a range end it means "to the end of the key space". */
-export const openEnd = '\0'
-
-/**
- * The keys that a request's `(key, rangeEnd)` selects, with etcd's semantics. If `isSingleKey` is set, the range is the
- * single key `from`. Otherwise an undefined `to` means no upper bound.
- */
-export type KeyRange = { readonly from: string; readonly to: string | undefined; readonly isSingleKey: boolean }
-
-/**
- * Interprets `(key, rangeEnd)`: '' selects one key, the zero byte selects every key from `key`, and any other value
- * gives a half-open range.
- */
-export function keyRange(key: string, rangeEnd: string): KeyRange {
-  if (rangeEnd === '') return { from: key, to: undefined, isSingleKey: true }
-  return { from: key, to: rangeEnd === openEnd ? undefined : rangeEnd, isSingleKey: false }
-}
-
-/** True if `key` is in the range. */
-export function inRange(range: KeyRange, key: string): boolean {
-  if (range.isSingleKey) return key === range.from
-  return key >= range.from && (range.to === undefined || key < range.to)
-}
-
-/** The range end for all keys with `prefix`: increments the last byte below 0xff and drops the bytes after it. */
-export function prefixEnd(prefix: string): string {
-  for (let i = prefix.length - 1; i >= 0; i--) {
-    const byte = prefix.charCodeAt(i)
-    if (byte < 0xff) return prefix.slice(0, i) + String.fromCharCode(byte + 1)
-  }
-  return openEnd
-}
-
-/** Formats a 64-bit id as etcd does: lower-case hex without padding. */
-export function hexId(id: bigint): string {
-  return BigInt.asUintN(64, id).toString(16)
 }

@@ -1,6 +1,6 @@
 /** Size limits of imports and exports. */
-import { keyToBytes } from '../../base/bytes.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
+import { escapeBytes } from './bytes.ts'
 import type { Pair } from './key-files.ts'
 
 /** An export is assembled in memory, so that a failed read never leaves a file that looks complete. */
@@ -34,7 +34,7 @@ export function splitIntoBatches(pairs: readonly Pair[], maxRequestBytes: number
 /** Names the largest pair of a batch that exceeds the request limit. */
 export function describeLargestPair(batch: readonly Pair[]): string {
   const { key, value } = batch.reduce((largest, pair) => (estimateSize(pair) > estimateSize(largest) ? pair : largest))
-  return `${JSON.stringify(keyToBytes(key.slice(0, shownKeyBytes)).toString())}, whose value has ${formatBinarySize(value.length)}`
+  return `"${escapeBytes(key.slice(0, shownKeyBytes))}", whose value has ${formatBinarySize(value.length)}`
 }
 
 /** @throws Error if the pages exceed the size limit of an export */

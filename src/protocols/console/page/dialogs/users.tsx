@@ -1,5 +1,5 @@
 /** Dialogs for changing users, roles and permissions. */
-import { openEnd, prefixEnd } from '../../../../base/bytes.ts'
+import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import { escapeName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import type { Base64 } from '../../messages.ts'
 import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'

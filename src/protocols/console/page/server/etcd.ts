@@ -1,5 +1,6 @@
 /** Calls the etcd API through the JSON gateway, which omits 0, false and empty values. */
-import { hexId, openEnd, prefixEnd } from '../../../../base/bytes.ts'
+import { hexId } from '../../../../base/hex-id.ts'
+import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import type { Pair } from '../../../../operations/key-files/key-files.ts'
 import { type Base64, type Int64, routes } from '../../messages.ts'

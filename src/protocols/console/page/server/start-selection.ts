@@ -1,5 +1,5 @@
 /** Finds where a user without the root role should start. */
-import { openEnd, prefixEnd } from '../../../../base/bytes.ts'
+import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import type { Permission } from '../dialogs/users.tsx'
 import { decodeBase64, etcd, type Selection } from './etcd.ts'
 import { session } from './requests.ts'
