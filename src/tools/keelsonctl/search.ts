@@ -16,7 +16,7 @@ export const search = command({
   usage: 'search [options] <pattern>',
   summary: 'Finds text or a regular expression in all keys and values',
   description: `The member searches the keys that you may read and streams the matches in no particular order. Each line shows
-a key, a tab, and the text around the first match in its value.`,
+a key, a tab, and the text around the first match in its value. Without --regex, \\xNN in the pattern matches that byte.`,
   flags: {
     regex: bool('<pattern> is a JavaScript regular expression', false, 'E'),
     'ignore-case': bool('match case-insensitively', false, 'i'),

@@ -6,7 +6,7 @@ import { isAscii } from 'node:buffer'
 import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 
-const { source, flags, literal, keys, values, namespaceBytes } = workerData
+const { source, flags, encoding, literal, keys, values, namespaceBytes } = workerData
 // Priority is per thread only on Linux. Elsewhere this would slow the whole member.
 if (process.platform === 'linux') setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
 rejectForeignSyntax()
@@ -39,7 +39,8 @@ function matchGroup(group, { ends, first, next, start }, hits) {
   // For ASCII data, decoding once is cheaper than decoding each key and value.
   const ascii = isAscii(group) ? group.toString('latin1') : undefined
   if (literal && ascii !== undefined && !pattern.test(ascii)) return
-  const text = (from, to) => ascii?.slice(from - start, to - start) ?? group.toString('utf8', from - start, to - start)
+  const text = (from, to) =>
+    ascii?.slice(from - start, to - start) ?? group.toString(encoding, from - start, to - start)
   for (let i = first; i < next; i += 2) {
     const inKey = keys && pattern.test(text((i === 0 ? 0 : ends[i - 1]) + namespaceBytes, ends[i]))
     const found = values ? pattern.exec(text(ends[i], ends[i + 1])) : null
@@ -63,6 +64,6 @@ function excerptAround({ input, index, 0: match }) {
   const end = index + Math.min(match.length, matchLengthMax)
   // Do not split a surrogate pair.
   const cut = (at) => (input.codePointAt(at - 1) > 0xffff ? at + 1 : Math.max(0, at))
-  const part = (from, to) => input.slice(cut(from), cut(to))
+  const part = (from, to) => Buffer.from(input.slice(cut(from), cut(to)), encoding).toString()
   return { before: part(index - contextLength, index), match: part(index, end), after: part(end, end + contextLength) }
 }

@@ -45,6 +45,9 @@ const excerpts = [
   { request: { pattern: '^.', regex: true }, value: '😀a', want: ['|😀|a'] },
   { request: { pattern: '{"ü\\-', regex: true }, value: '{"ü-', want: ['|{"ü-|'] },
   { request: { pattern: '{/straße-', ignoreCase: true }, value: '{/STRAẞE-', want: ['|{/STRAẞE-|'] },
+  { request: { pattern: 'É\\xe2\\x80\\xAE.', ignoreCase: true }, value: 'üé\u202e.ö', want: ['ü|é\u202e.|ö'] },
+  { request: { pattern: 'a\\x00' }, value: 'a\\x00', want: ['|a\\x00|'] },
+  { request: { pattern: 'a\\x00' }, value: 'A\0', want: [] },
   { request: { pattern: 'hit' }, value: `😀${far}hit${far}😀`, want: [`${far}|hit|${far}😀`] },
 ]
 for (const { request, value, want } of excerpts) {

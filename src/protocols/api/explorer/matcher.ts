@@ -16,6 +16,7 @@ import {
 
 /** A typical pattern takes about a millisecond per batch. */
 const batchSecondsMax = 10
+const byteEscape = /\\x[0-9a-fA-F]{2}/
 
 /**
  * The `u` flag is used only when needed. It rejects common expressions such as `a\-b` and `{"id"`, and it slows
@@ -25,17 +26,41 @@ function needsUnicode(pattern: string, regex: boolean): boolean {
   return (regex ? /[\u{10000}-\u{10ffff}]|\\u\{/u : /\P{ASCII}/u).test(pattern)
 }
 
+/**
+ * Translates a literal pattern for text that is decoded as latin-1. The console shows a byte that is not visible text as `\xNN`,
+ * so that notation matches the byte, as well as itself.
+ */
+function toBytePattern(pattern: string, ignoreCase: boolean): string {
+  const literal = (character: string): string => {
+    const cases = ignoreCase ? [character, character.toLowerCase(), character.toUpperCase()] : [character]
+    return `(?:${[...new Set(cases)].map((each) => Buffer.from(each).toString('hex').replace(/../g, '\\x$&')).join('|')})`
+  }
+  return pattern.replace(/\\x\p{AHex}{2}|./gsu, (part) =>
+    byteEscape.test(part) ? `(?:${part}|${[...part].map(literal).join('')})` : literal(part),
+  )
+}
+
+function describePattern({ pattern, regex, ignoreCase }: SearchRequest) {
+  if (!regex && byteEscape.test(pattern))
+    return { source: toBytePattern(pattern, ignoreCase), flags: '', encoding: 'latin1' }
+  return {
+    source: regex ? pattern : pattern.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
+    flags: (ignoreCase ? 'i' : '') + (needsUnicode(pattern, regex) ? 'u' : ''),
+    encoding: 'utf8',
+  }
+}
+
 export class Matcher {
   readonly #runner: MatchRunner
   readonly #timers: Timers
   #waiting: { resolve(hits: readonly MatchResult[]): void; reject(error: unknown): void } | undefined
   #failure: unknown
 
-  constructor({ pattern, regex, ignoreCase, target, namespaceBytes }: SearchRequest, timers: Timers) {
+  constructor(request: SearchRequest, timers: Timers) {
+    const { pattern, regex, target, namespaceBytes } = request
     const unicode = needsUnicode(pattern, regex)
     const matchOptions = {
-      source: regex ? pattern : pattern.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'),
-      flags: (ignoreCase ? 'i' : '') + (unicode ? 'u' : ''),
+      ...describePattern(request),
       literal: !regex,
       keys: target !== SearchTarget.VALUES,
       values: target !== SearchTarget.KEYS,
