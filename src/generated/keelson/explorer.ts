@@ -617,6 +617,7 @@ export function fromJsonTreeResponse(json: unknown, depth = 0): TreeResponse {
 }
 
 export interface SearchRequest {
+  /** Unless `regex` is set, `\xNN` also matches the byte NN. */
   readonly pattern: string
   /** The pattern is a JavaScript regular expression. */
   readonly regex: boolean
@@ -2800,6 +2801,8 @@ export interface ChangedRevision {
   readonly count: number
   /** The longest prefix that all of the changed keys share. */
   readonly commonPrefix: string
+  /** The revision also changed keys that the request's filters or the caller's permissions leave out. */
+  readonly partial: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2810,6 +2813,7 @@ export interface ChangedRevisionInit {
   readonly keys?: readonly ChangedKeyInit[] | undefined
   readonly count?: number | undefined
   readonly commonPrefix?: string | undefined
+  readonly partial?: boolean | undefined
 }
 
 export const ChangedRevision: Codec<ChangedRevision, ChangedRevisionInit> = {
@@ -2864,6 +2868,9 @@ export function sizeChangedRevision(m: ChangedRevisionInit): number {
   if (m.timeErrorMs !== undefined && m.timeErrorMs !== 0) {
     bytes += 1 + sizeNumber(m.timeErrorMs)
   }
+  if (m.partial !== undefined && m.partial) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -2896,6 +2903,10 @@ export function writeChangedRevision(m: ChangedRevisionInit, buffer: Buffer, sta
     buffer[at++] = 72
     at = writeNumber(buffer, at, m.timeErrorMs)
   }
+  if (m.partial !== undefined && m.partial) {
+    buffer[at++] = 80
+    at = writeBool(buffer, at, m.partial)
+  }
   return at
 }
 
@@ -2906,6 +2917,7 @@ const fieldsOfChangedRevision: FieldNames = {
   4: 'count',
   8: 'common_prefix',
   9: 'time_error_ms',
+  10: 'partial',
 }
 
 export function readChangedRevision(r: Reader): ChangedRevision {
@@ -2915,6 +2927,7 @@ export function readChangedRevision(r: Reader): ChangedRevision {
   const keys: ChangedKey[] = []
   let count: number = 0
   let commonPrefix: string = ''
+  let partial: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2940,11 +2953,14 @@ export function readChangedRevision(r: Reader): ChangedRevision {
       case 72:
         timeErrorMs = r.int64Number()
         break
+      case 80:
+        partial = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.ChangedRevision', fieldsOfChangedRevision)
     }
   }
-  return { revision, timeMs, timeErrorMs, keys, count, commonPrefix }
+  return { revision, timeMs, timeErrorMs, keys, count, commonPrefix, partial }
 }
 
 export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevision {
@@ -2955,6 +2971,7 @@ export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevisi
     keys: init?.keys?.map((item) => createChangedKey(item)) ?? [],
     count: init?.count ?? 0,
     commonPrefix: init?.commonPrefix ?? '',
+    partial: init?.partial ?? false,
   }
 }
 
@@ -2966,6 +2983,7 @@ export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson
   if (m.keys !== undefined && m.keys.length > 0) json['keys'] = lists(m.keys, (item) => toJsonChangedKey(item, lists))
   if (m.count !== undefined && m.count !== 0) json['count'] = String(m.count)
   if (m.commonPrefix !== undefined && m.commonPrefix !== '') json['common_prefix'] = latin1ToBase64(m.commonPrefix)
+  if (m.partial !== undefined && m.partial) json['partial'] = m.partial
   return json
 }
 
@@ -2987,6 +3005,7 @@ export function fromJsonChangedRevision(json: unknown, depth = 0): ChangedRevisi
       pick(from, 'common_prefix', 'commonPrefix'),
       'keelson.explorer.ChangedRevision.common_prefix',
     ),
+    partial: fromBool(pick(from, 'partial', 'partial'), 'keelson.explorer.ChangedRevision.partial'),
   }
 }
 
@@ -3788,6 +3807,8 @@ export interface Revert {
    * at `revision`.
    */
   readonly includeLeased: boolean
+  /** Cover the keys that the caller may read. Otherwise the caller must be able to read the whole prefix. */
+  readonly readableOnly: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3802,6 +3823,7 @@ export interface RevertInit {
   readonly earlierGrowth?: EditGrowthInit | undefined
   readonly wholeGrowth?: EditGrowthInit | undefined
   readonly includeLeased?: boolean | undefined
+  readonly readableOnly?: boolean | undefined
 }
 
 export const Revert: Codec<Revert, RevertInit> = {
@@ -3866,6 +3888,9 @@ export function sizeRevert(m: RevertInit): number {
   if (m.includeLeased !== undefined && m.includeLeased) {
     bytes += 1 + 1
   }
+  if (m.readableOnly !== undefined && m.readableOnly) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -3913,6 +3938,10 @@ export function writeRevert(m: RevertInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 80
     at = writeBool(buffer, at, m.includeLeased)
   }
+  if (m.readableOnly !== undefined && m.readableOnly) {
+    buffer[at++] = 88
+    at = writeBool(buffer, at, m.readableOnly)
+  }
   return at
 }
 
@@ -3927,6 +3956,7 @@ const fieldsOfRevert: FieldNames = {
   8: 'earlier_growth',
   9: 'whole_growth',
   10: 'include_leased',
+  11: 'readable_only',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -3941,6 +3971,7 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
   let earlierGrowth: EditGrowth | undefined
   let wholeGrowth: EditGrowth | undefined
   let includeLeased: boolean = false
+  let readableOnly: boolean = false
   if (earlier !== undefined) {
     key = earlier.key
     prefix = earlier.prefix
@@ -3952,6 +3983,7 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
     earlierGrowth = earlier.earlierGrowth
     wholeGrowth = earlier.wholeGrowth
     includeLeased = earlier.includeLeased
+    readableOnly = earlier.readableOnly
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3992,11 +4024,26 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
       case 80:
         includeLeased = r.bool()
         break
+      case 88:
+        readableOnly = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Revert', fieldsOfRevert)
     }
   }
-  return { key, prefix, revision, dropEndedLeases, batched, from, undo, earlierGrowth, wholeGrowth, includeLeased }
+  return {
+    key,
+    prefix,
+    revision,
+    dropEndedLeases,
+    batched,
+    from,
+    undo,
+    earlierGrowth,
+    wholeGrowth,
+    includeLeased,
+    readableOnly,
+  }
 }
 
 export function createRevert(init?: RevertInit): Revert {
@@ -4011,6 +4058,7 @@ export function createRevert(init?: RevertInit): Revert {
     earlierGrowth: init?.earlierGrowth === undefined ? undefined : createEditGrowth(init.earlierGrowth),
     wholeGrowth: init?.wholeGrowth === undefined ? undefined : createEditGrowth(init.wholeGrowth),
     includeLeased: init?.includeLeased ?? false,
+    readableOnly: init?.readableOnly ?? false,
   }
 }
 
@@ -4026,6 +4074,7 @@ export function toJsonRevert(m: RevertInit, lists: ListsToJson = eagerLists): Js
   if (m.earlierGrowth !== undefined) json['earlier_growth'] = toJsonEditGrowth(m.earlierGrowth, lists)
   if (m.wholeGrowth !== undefined) json['whole_growth'] = toJsonEditGrowth(m.wholeGrowth, lists)
   if (m.includeLeased !== undefined && m.includeLeased) json['include_leased'] = m.includeLeased
+  if (m.readableOnly !== undefined && m.readableOnly) json['readable_only'] = m.readableOnly
   return json
 }
 
@@ -4048,6 +4097,7 @@ export function fromJsonRevert(json: unknown, depth = 0): Revert {
     ),
     wholeGrowth: optional(pick(from, 'whole_growth', 'wholeGrowth'), (value) => fromJsonEditGrowth(value, depth + 1)),
     includeLeased: fromBool(pick(from, 'include_leased', 'includeLeased'), 'keelson.explorer.Revert.include_leased'),
+    readableOnly: fromBool(pick(from, 'readable_only', 'readableOnly'), 'keelson.explorer.Revert.readable_only'),
   }
 }
 
@@ -4276,6 +4326,13 @@ export interface Move {
   readonly to: string
   /** Both keys are prefixes. */
   readonly prefix: boolean
+  /**
+   * If the changes do not fit in one transaction, cover only the first keys and set `next` in the response. A rename deletes
+   * each key in the transaction that writes its new name.
+   */
+  readonly batched: boolean
+  /** The `next` value of the previous batch. */
+  readonly start: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4283,6 +4340,8 @@ export interface MoveInit {
   readonly from?: string | undefined
   readonly to?: string | undefined
   readonly prefix?: boolean | undefined
+  readonly batched?: boolean | undefined
+  readonly start?: string | undefined
 }
 
 export const Move: Codec<Move, MoveInit> = {
@@ -4326,6 +4385,12 @@ export function sizeMove(m: MoveInit): number {
   if (m.prefix !== undefined && m.prefix) {
     bytes += 1 + 1
   }
+  if (m.batched !== undefined && m.batched) {
+    bytes += 1 + 1
+  }
+  if (m.start !== undefined && m.start !== '') {
+    bytes += 1 + sizeLatin1(m.start)
+  }
   return bytes
 }
 
@@ -4343,20 +4408,32 @@ export function writeMove(m: MoveInit, buffer: Buffer, start: number): number {
     buffer[at++] = 24
     at = writeBool(buffer, at, m.prefix)
   }
+  if (m.batched !== undefined && m.batched) {
+    buffer[at++] = 32
+    at = writeBool(buffer, at, m.batched)
+  }
+  if (m.start !== undefined && m.start !== '') {
+    buffer[at++] = 42
+    at = writeLatin1(buffer, at, m.start)
+  }
   return at
 }
 
-const fieldsOfMove: FieldNames = { 1: 'from', 2: 'to', 3: 'prefix' }
+const fieldsOfMove: FieldNames = { 1: 'from', 2: 'to', 3: 'prefix', 4: 'batched', 5: 'start' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readMove(r: Reader, earlier?: Move): Move {
   let from: string = ''
   let to: string = ''
   let prefix: boolean = false
+  let batched: boolean = false
+  let start: string = ''
   if (earlier !== undefined) {
     from = earlier.from
     to = earlier.to
     prefix = earlier.prefix
+    batched = earlier.batched
+    start = earlier.start
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4370,11 +4447,17 @@ export function readMove(r: Reader, earlier?: Move): Move {
       case 24:
         prefix = r.bool()
         break
+      case 32:
+        batched = r.bool()
+        break
+      case 42:
+        start = r.latin1()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Move', fieldsOfMove)
     }
   }
-  return { from, to, prefix }
+  return { from, to, prefix, batched, start }
 }
 
 export function createMove(init?: MoveInit): Move {
@@ -4382,6 +4465,8 @@ export function createMove(init?: MoveInit): Move {
     from: init?.from ?? '',
     to: init?.to ?? '',
     prefix: init?.prefix ?? false,
+    batched: init?.batched ?? false,
+    start: init?.start ?? '',
   }
 }
 
@@ -4390,6 +4475,8 @@ export function toJsonMove(m: MoveInit, _lists?: ListsToJson): JsonObject {
   if (m.from !== undefined && m.from !== '') json['from'] = latin1ToBase64(m.from)
   if (m.to !== undefined && m.to !== '') json['to'] = latin1ToBase64(m.to)
   if (m.prefix !== undefined && m.prefix) json['prefix'] = m.prefix
+  if (m.batched !== undefined && m.batched) json['batched'] = m.batched
+  if (m.start !== undefined && m.start !== '') json['start'] = latin1ToBase64(m.start)
   return json
 }
 
@@ -4400,6 +4487,8 @@ export function fromJsonMove(json: unknown, depth = 0): Move {
     from: fromBase64Latin1(pick(from, 'from', 'from'), 'keelson.explorer.Move.from'),
     to: fromBase64Latin1(pick(from, 'to', 'to'), 'keelson.explorer.Move.to'),
     prefix: fromBool(pick(from, 'prefix', 'prefix'), 'keelson.explorer.Move.prefix'),
+    batched: fromBool(pick(from, 'batched', 'batched'), 'keelson.explorer.Move.batched'),
+    start: fromBase64Latin1(pick(from, 'start', 'start'), 'keelson.explorer.Move.start'),
   }
 }
 
@@ -5101,7 +5190,7 @@ export interface EditResponse {
   readonly changes: readonly KeyChange[]
   readonly unchanged: number
   readonly digest: string
-  /** The first key of a batched revert's next batch. Empty in the last batch. */
+  /** The first key of a batched edit's next batch. Empty in the last batch. */
   readonly next: string
   /** Set by the preview of a revert: the growth by this batch and the earlier ones. Releases up to 0.7 leave it out. */
   readonly growth: EditGrowth | undefined

@@ -85,10 +85,16 @@ function addNamespaceToEdit(namespace: string, { edit }: EditRequest): EditReque
     }
     case 'copy':
     case 'rename': {
-      const { from, to, prefix } = edit.value
+      const { from, to, prefix, batched, start } = edit.value
       return {
         ...edit,
-        value: { from: addNamespace(namespace, from, prefix), to: addNamespace(namespace, to, prefix), prefix },
+        value: {
+          from: addNamespace(namespace, from, prefix),
+          to: addNamespace(namespace, to, prefix),
+          prefix,
+          batched,
+          start: addNamespace(namespace, start),
+        },
       }
     }
     case 'import': {

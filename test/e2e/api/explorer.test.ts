@@ -186,6 +186,40 @@ test('the explorer', async (t) => {
     },
   )
 
+  await t.test('a large folder is moved in batches, each of which keeps every key, also behind a proxy', async () => {
+    await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [
+      `--endpoints=${server.endpoint}`,
+      '--namespace=big/',
+    ])
+    await using inside = new Client({ ...options, endpoints: [proxy.endpoint] })
+    for (const name of 'abc') await client.kv.put(`big/old/${name}`, Buffer.alloc(600_000, name))
+    const moveFrom = async (kind: 'copy' | 'rename', to: string, start: string) =>
+      (await apply(inside, { case: kind, value: { from: 'old/', to, prefix: true, batched: true, start } })).next
+    const names = async () =>
+      Object.keys(await read('big/'))
+        .join(' ')
+        .replaceAll('big/', '')
+    assert.equal(await moveFrom('copy', 'copy/', 'old/c'), '')
+    assert.equal(await moveFrom('rename', 'new/', ''), 'old/c')
+    assert.equal(await names(), 'copy/c new/a new/b old/c')
+    assert.equal(await moveFrom('rename', 'new/', 'old/c'), '')
+    assert.equal(await names(), 'copy/c new/a new/b new/c')
+    await client.kv.delete('big/', { prefix: true })
+  })
+
+  await t.test('a change is marked as partial if a filter leaves out some of its keys', async () => {
+    await write({ 'half/old/k': 'v' })
+    await apply(client, { case: 'rename', value: { from: 'half/old/', to: 'half/new/', prefix: true } })
+    // A defragmentation flushes the rows, so that they are read from the engine.
+    await client.maintenance.defragment()
+    const filters = [{ prefix: 'half/' }, { prefix: 'half/old/' }, { prefix: 'half/new/' }, { deletesOnly: true }]
+    const lists = await Promise.all(filters.map((filter) => client.call(methods.changes, filter)))
+    assert.deepEqual(
+      lists.map(({ revisions }) => revisions[0]?.partial),
+      [false, true, true, true],
+    )
+  })
+
   await t.test('keelsonctl history --prefix lists every key of a deletion, and reads all pages', async () => {
     const keys = Array.from({ length: 210 }, (_, i) => `gone/${i}`).sort()
     await Promise.all(keys.map((key) => client.kv.put(key, '')))
@@ -267,8 +301,8 @@ test('the explorer', async (t) => {
     await write({ 'u/shop/later': 'v', 'u/other': 'new' })
     const { revisions } = await client.call(methods.changes, { prefix: 'u/', deletesOnly: true })
     assert.deepEqual(
-      revisions.map((change) => [change.revision, change.count, change.commonPrefix]),
-      [[revision, 3, 'u/shop/']],
+      revisions.map((change) => [change.revision, change.count, change.commonPrefix, change.partial]),
+      [[revision, 3, 'u/shop/', false]],
     )
     await apply(client, { case: 'revert', value: { key: 'u/', prefix: true, revision: revision - 1, undo: true } })
     assert.deepEqual(Object.values(await read('u/')), ['new', 'v', 'v', 'v', 'v'])

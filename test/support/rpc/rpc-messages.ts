@@ -169,9 +169,13 @@ const editRequest = fc.record({
         from: key,
         undo: flag,
         includeLeased: flag,
+        readableOnly: flag,
       }),
     }),
-    fc.record({ case: fc.constantFrom('copy', 'rename'), value: fc.record({ from: key, to: key, prefix: flag }) }),
+    fc.record({
+      case: fc.constantFrom('copy', 'rename'),
+      value: fc.record({ from: key, to: key, prefix: flag, batched: flag, start: key }),
+    }),
     fc.record({
       case: fc.constant('import'),
       value: fc.record({ entries: fc.array(fc.record({ key }), { maxLength: 3 }) }),

@@ -1,32 +1,22 @@
 /** Plans the per-key changes of a revert, copy, rename or import. */
-import { keyToBytes } from '../../../base/bytes.ts'
-import { Code, RequestError } from '../../../base/errors.ts'
+import { defined } from '../../../base/assert.ts'
+import { RequestError } from '../../../base/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
 import { type KeySpan, type KeyspaceReader, notFound, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { type Failure, failure } from '../calls/service.ts'
-import type { EditPlan } from './plan.ts'
+import { type EditPlan, invalid } from './plan.ts'
 
 /** The number of values read concurrently between pauses. */
 const groupKeys = 16
 
-/** Formats a key for an error message. */
-type ShowKey = (key: string) => string
-
-export async function planEdit(
-  reader: KeyspaceReader,
-  { edit, namespaceBytes }: EditRequest,
-  plan: EditPlan,
-): Promise<void> {
-  const showKey: ShowKey = (key) =>
-    JSON.stringify(keyToBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
+export async function planEdit(reader: KeyspaceReader, { edit }: EditRequest, plan: EditPlan): Promise<void> {
   switch (edit?.case) {
     case 'revert':
-      return planRevert(reader, edit.value, plan, showKey)
+      return planRevert(reader, edit.value, plan)
     case 'copy':
     case 'rename':
-      return planMove(reader, { ...edit.value, kind: edit.case }, plan, showKey)
+      return planMove(reader, { ...edit.value, kind: edit.case }, plan)
     case 'import':
-      return planImport(reader, edit.value, plan, showKey)
+      return planImport(reader, edit.value, plan)
     default:
       throw invalid('the request has no edit: set one of revert, copy, rename or import')
   }
@@ -44,15 +34,18 @@ export function requireReadableSpan(reader: KeyspaceReader, key: string, isPrefi
   return span
 }
 
-async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan, showKey: ShowKey): Promise<void> {
+async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan): Promise<void> {
   const { index } = reader
   const { revision } = revert
-  const span = requireReadableSpan(reader, revert.key, revert.prefix)
+  const span =
+    revert.prefix && revert.readableOnly
+      ? prefixSpan(revert.key)
+      : requireReadableSpan(reader, revert.key, revert.prefix)
   if (revision < 1) throw invalid(`there is no revision ${revision} to revert to: revisions start at 1`)
   reader.requireRevisionAvailable(revision)
   if (revert.undo) reader.requireRevisionAvailable(revision + 1)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(key, revision)])
-  for await (const slots of reader.slices({ ...span, from: revert.from > span.from ? revert.from : span.from })) {
+  for await (const slots of reader.slices(startAt(span, revert.from))) {
     const written: string[] = []
     const unwritten: string[] = []
     for (const slot of slots) {
@@ -68,11 +61,6 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
         includeLeased: revert.includeLeased,
       })
       if (plan.next === '') continue
-      if (plan.changes.length === 0) {
-        throw invalid(
-          `the value of ${showKey(key)} is too large for a transaction: put its old value back by hand, or raise --max-request-bytes, and revert again`,
-        )
-      }
       // The next batch counts the keys from `key` on.
       plan.unchanged += unwritten.filter((other) => other < key).length
       return
@@ -83,45 +71,40 @@ async function planRevert(reader: KeyspaceReader, revert: Revert, plan: EditPlan
 
 async function planMove(
   reader: KeyspaceReader,
-  { from, to, prefix, kind }: Move & { readonly kind: 'copy' | 'rename' },
+  { from, to, prefix, start, kind }: Move & { readonly kind: 'copy' | 'rename' },
   plan: EditPlan,
-  showKey: ShowKey,
 ): Promise<void> {
   const { index } = reader
   const span = requireReadableSpan(reader, from, prefix)
   requireReadableSpan(reader, to, prefix)
   if (prefix ? from.startsWith(to) || to.startsWith(from) : from === to) {
-    throw invalid(`${showKey(from)} and ${showKey(to)} overlap: ${kind} in two steps, through a name outside both`)
+    throw invalid(
+      `${plan.showKey(from)} and ${plan.showKey(to)} overlap: ${kind} in two steps, through a name outside both`,
+    )
   }
   const targetOf = (key: string): string => to + key.slice(from.length)
   const read = (key: string) => Promise.all([key, reader.get(key), reader.get(targetOf(key))])
-  for await (const slots of reader.slices(span)) {
+  for await (const slots of reader.slices(startAt(span, start))) {
     const keys = slots
       .filter((slot) => index.visibleRecordAt(slot, reader.revision) !== notFound)
       .map((slot) => index.slots.keyOf(slot))
     for await (const [key, source, target] of readInGroups(reader, keys, read)) {
-      if (kind === 'copy') plan.writeIfChanged(targetOf(key), target, source)
-      else {
-        // Write the target even if it already has this value, so that the transaction compares its revision. Otherwise
-        // a concurrent change to the target could lose the value when the source is deleted.
-        plan.write(targetOf(key), target, source)
-        plan.write(key, source, undefined)
-      }
+      plan[kind](defined(source, 'a visible key has a value', key), targetOf(key), target)
+      if (plan.next !== '') return
     }
   }
 }
 
-async function planImport(
-  reader: KeyspaceReader,
-  { entries }: Import,
-  plan: EditPlan,
-  showKey: ShowKey,
-): Promise<void> {
+function startAt(span: KeySpan, key: string): KeySpan {
+  return key > span.from ? { ...span, from: key } : span
+}
+
+async function planImport(reader: KeyspaceReader, { entries }: Import, plan: EditPlan): Promise<void> {
   const seen = new Set<string>()
   const read = (entry: Import['entries'][number]) => Promise.all([entry, reader.get(entry.key)])
   for await (const [{ key, value }, now] of readInGroups(reader, entries, read)) {
     requireReadableSpan(reader, key)
-    if (seen.has(key)) throw invalid(`the import contains the key ${showKey(key)} twice: keep one`)
+    if (seen.has(key)) throw invalid(`the import contains the key ${plan.showKey(key)} twice: keep one`)
     seen.add(key)
     plan.writeIfChanged(key, now, { value, lease: now?.lease ?? 0n })
   }
@@ -136,8 +119,4 @@ async function* readInGroups<T, R>(
     await reader.pause()
     yield* await Promise.all(items.slice(start, start + groupKeys).map(read))
   }
-}
-
-function invalid(text: string): Failure {
-  return failure(Code.InvalidArgument, `keelson: ${text}`)
 }

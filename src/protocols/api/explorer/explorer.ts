@@ -199,8 +199,9 @@ export class Explorer {
   async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; reader: KeyspaceReader }> {
     await this.#linearize()
     const reader = this.#openReader()
-    const batched = request.edit?.case === 'revert' && request.edit.value.batched
-    const plan = new EditPlan(this.#backend.limits.maxRequestBytes, { batched })
+    const { edit, namespaceBytes } = request
+    const batched = edit !== undefined && edit.case !== 'import' && edit.value.batched
+    const plan = new EditPlan(this.#backend.limits.maxRequestBytes, { batched, namespaceBytes })
     await planEdit(reader, request, plan)
     return { plan, reader }
   }

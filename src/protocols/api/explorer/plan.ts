@@ -3,12 +3,13 @@
  * every key it changes, so it never overwrites anything that the preview did not show.
  */
 import { createHash } from 'node:crypto'
+import { keyToBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
 import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { emptyValue, type KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import { failure } from '../calls/service.ts'
+import { type Failure, failure } from '../calls/service.ts'
 
 export type Content = Pick<KeyValue, 'value' | 'lease'>
 
@@ -36,6 +37,12 @@ const envelopeBytes = 256
 /** The number of unchanged bytes that a preview shows before the first difference. */
 const contextBytes = 24
 
+/** A change with its part of the transaction. A skipped key has no such part. */
+interface Step {
+  readonly change: KeyChangeInit & { readonly key: string }
+  readonly write?: { readonly compare: Compare; readonly op: RequestOp; readonly encoded: Uint8Array }
+}
+
 export class EditPlan {
   readonly changes: KeyChangeInit[] = []
   unchanged = 0
@@ -48,9 +55,12 @@ export class EditPlan {
   readonly #changesMax: number
   readonly #batched: boolean
   #bytes = envelopeBytes
+  /** Formats a key for an error message. */
+  readonly showKey: (key: string) => string
 
-  /** A change that does not fit fails the plan, unless the plan is `batched`. */
-  constructor(maxRequestBytes: number, { batched = false, changesMax = defaultChangesMax } = {}) {
+  /** A change that does not fit fails the plan, unless the plan is `batched` and a later batch can hold the change. */
+  constructor(maxRequestBytes: number, { batched = false, changesMax = defaultChangesMax, namespaceBytes = 0 } = {}) {
+    this.showKey = (key) => JSON.stringify(keyToBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
     this.#changesMax = changesMax
     this.#bytesMax = maxRequestBytes
     this.#batched = batched
@@ -62,44 +72,36 @@ export class EditPlan {
    */
   writeIfChanged(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
     if (isSame(now, wanted)) this.unchanged++
-    else this.write(key, now, wanted)
+    else this.#add(key, [createWrite(key, now, wanted)])
   }
 
   /** Like `writeIfChanged`, under the rules for leases. */
   restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
     if (isSame(now, old)) this.unchanged++
     else if (!rules.includeLeased && isHeld(now, old)) this.#skip(key, now, old, true)
-    else if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.write(key, now, old)
+    else if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.writeIfChanged(key, now, old)
     else if (rules.dropEndedLeases) this.writeIfChanged(key, now, { value: old.value, lease: 0n })
     // A lock restored without its lease would be held forever.
     else this.#skip(key, now, old, false)
   }
 
-  /** Like `writeIfChanged`, but writes even if nothing changes. */
-  write(key: string, now: KeyValue | undefined, wanted: Content | undefined): void {
-    const compare = Compare.create({
-      key,
-      target: CompareTarget.MOD,
-      targetUnion: { case: 'modRevision', value: now?.modRevision ?? 0 },
-    })
-    const op = RequestOp.create({
-      request:
-        wanted === undefined
-          ? { case: 'requestDeleteRange', value: { key } }
-          : { case: 'requestPut', value: { key, value: wanted.value, lease: wanted.lease } },
-    })
-    const encoded = TxnRequest.encode({ compare: [compare], success: [op] })
-    const put = now === undefined ? ChangeAction.CREATE : ChangeAction.UPDATE
-    const action = wanted === undefined ? ChangeAction.DELETE : put
-    if (!this.#add({ key, action, ...beforeAndAfter(now, wanted) }, encoded.length)) return
-    this.#hash.update(encoded)
-    this.#compare.push(compare)
-    this.#success.push(op)
+  /** Plans a copy of `source` to `targetKey`. A batch ends at the source's key. */
+  copy(source: KeyValue, targetKey: string, target: KeyValue | undefined): void {
+    if (isSame(target, source)) this.unchanged++
+    else this.#add(source.key, [createWrite(targetKey, target, source)])
+  }
+
+  /**
+   * Like `copy`, and deletes the source in the same transaction. The target is written even if it already has this value, so
+   * that the transaction compares its revision. Otherwise a concurrent change to the target could lose the value.
+   */
+  rename(source: KeyValue, targetKey: string, target: KeyValue | undefined): void {
+    this.#add(source.key, [createWrite(targetKey, target, source), createWrite(source.key, source, undefined)])
   }
 
   /** Reports a key that differs but is left unchanged. */
   #skip(key: string, now: KeyValue | undefined, wanted: Content | undefined, hasLiveLease: boolean): void {
-    this.#add({ key, action: ChangeAction.SKIP, hasLiveLease, ...beforeAndAfter(now, wanted) }, key.length)
+    this.#add(key, [{ change: { key, action: ChangeAction.SKIP, hasLiveLease, ...beforeAndAfter(now, wanted) } }])
   }
 
   /** Identical transactions have the same digest on every member. */
@@ -116,23 +118,58 @@ export class EditPlan {
     return { compare: this.#compare, success: this.#success, failure: [] }
   }
 
-  /** Returns false if the change is left to the next batch. */
-  #add(change: KeyChangeInit & { readonly key: string }, bytes: number): boolean {
+  /** Adds all of the steps for `key`, or leaves all of them to the next batch. */
+  #add(key: string, steps: readonly Step[]): void {
+    const bytes = steps.reduce((sum, { write }) => sum + (write?.encoded ?? key).length, 0)
     const isTooLarge = this.#bytes + bytes > this.#bytesMax
-    if (!isTooLarge && this.changes.length < this.#changesMax) {
+    if (!isTooLarge && this.changes.length + steps.length <= this.#changesMax) {
       this.#bytes += bytes
-      this.changes.push(change)
-      return true
+      for (const { change, write } of steps) {
+        this.changes.push(change)
+        if (write === undefined) continue
+        this.#hash.update(write.encoded)
+        this.#compare.push(write.compare)
+        this.#success.push(write.op)
+      }
+      return
     }
-    if (this.#batched) {
-      this.next = change.key
-      return false
+    const sizeLimit = `${this.#bytesMax} bytes (--max-request-bytes)`
+    if (this.changes.length === 0) {
+      throw invalid(
+        `the value of ${this.showKey(key)} is too large for a transaction: it needs ${this.#bytes + bytes} bytes, and the limit is ${sizeLimit}. Write this key with a plain put, which needs less, or raise the limit on the members`,
+      )
     }
-    const limit = isTooLarge ? `${this.#bytesMax} bytes (--max-request-bytes)` : `${this.#changesMax} keys`
-    throw failure(
-      Code.InvalidArgument,
-      `keelson: the edit is too large for one transaction, which is limited to ${limit}: split it by using longer prefixes or fewer keys`,
-    )
+    if (!this.#batched) {
+      const limit = isTooLarge ? sizeLimit : `${this.#changesMax} keys`
+      throw invalid(
+        `the edit is too large for one transaction, which is limited to ${limit}: split it by using longer prefixes or fewer keys`,
+      )
+    }
+    this.next = key
+  }
+}
+
+export function invalid(text: string): Failure {
+  return failure(Code.InvalidArgument, `keelson: ${text}`)
+}
+
+function createWrite(key: string, now: KeyValue | undefined, wanted: Content | undefined): Step {
+  const compare = Compare.create({
+    key,
+    target: CompareTarget.MOD,
+    targetUnion: { case: 'modRevision', value: now?.modRevision ?? 0 },
+  })
+  const op = RequestOp.create({
+    request:
+      wanted === undefined
+        ? { case: 'requestDeleteRange', value: { key } }
+        : { case: 'requestPut', value: { key, value: wanted.value, lease: wanted.lease } },
+  })
+  const put = now === undefined ? ChangeAction.CREATE : ChangeAction.UPDATE
+  const action = wanted === undefined ? ChangeAction.DELETE : put
+  return {
+    change: { key, action, ...beforeAndAfter(now, wanted) },
+    write: { compare, op, encoded: TxnRequest.encode({ compare: [compare], success: [op] }) },
   }
 }
 

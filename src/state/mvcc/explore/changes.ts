@@ -1,4 +1,4 @@
-/** Lists the most recent revisions that changed a key under a prefix. It reads only the key index. */
+/** Lists the most recent revisions that changed a key under a prefix. It scans only the key index. */
 import { notFound } from '../index/key-index.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
 
@@ -21,6 +21,13 @@ export interface ChangedRevision {
   count: number
   /** The longest prefix that all changed keys share. */
   commonPrefix: string
+  /** True if the revision also changed keys that the query or the caller's permissions leave out. */
+  readonly partial: boolean
+}
+
+interface FoundRevision extends Omit<ChangedRevision, 'partial'> {
+  /** The highest sub-revision of the counted keys. The writes of a revision are numbered from 0. */
+  lastSub: number
 }
 
 const maxKeysPerRevision = 10
@@ -32,7 +39,7 @@ export async function listChanges(
 ): Promise<{ revisions: ChangedRevision[]; more: boolean }> {
   const { index } = reader
   const newest = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision
-  const found = new Map<number, ChangedRevision>()
+  const found = new Map<number, FoundRevision>()
   const sortFound = () => [...found.values()].sort((a, b) => b.revision - a.revision)
   // Rises as newer revisions displace older ones.
   let floor = after
@@ -44,7 +51,8 @@ export async function listChanges(
         const key = index.slots.keyOf(slot)
         if (excludedPrefixes.some((excluded) => key.startsWith(excluded))) break
         const version = index.versionOf(slot, record)
-        if (version === 0 || !deletesOnly) addChange(found, revision, key, version)
+        if (version === 0 || !deletesOnly)
+          addChange(found, { revision, sub: index.subRevisionOf(slot, record), key, version })
         for (const displaced of found.size > 2 * limit ? sortFound().slice(limit) : []) {
           found.delete(displaced.revision)
           floor = Math.max(floor, displaced.revision)
@@ -55,16 +63,21 @@ export async function listChanges(
   }
   const revisions: ChangedRevision[] = []
   let bytes = 0
-  for (const change of sortFound()) {
+  for (const { lastSub, ...change } of sortFound()) {
     if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
-    revisions.push(change)
+    const partial = change.count <= lastSub || (await reader.hasWrite(change.revision, lastSub + 1))
+    revisions.push({ ...change, partial })
     bytes += change.keys.reduce((sum, { key }) => sum + key.length, change.commonPrefix.length)
   }
   return { revisions, more: floor > after }
 }
 
-function addChange(found: Map<number, ChangedRevision>, revision: number, key: string, version: number): void {
-  const change = found.get(revision) ?? { revision, keys: [], count: 0, commonPrefix: key }
+function addChange(
+  found: Map<number, FoundRevision>,
+  { revision, sub, key, version }: { revision: number; sub: number; key: string; version: number },
+): void {
+  const change = found.get(revision) ?? { revision, keys: [], count: 0, commonPrefix: key, lastSub: 0 }
+  change.lastSub = Math.max(change.lastSub, sub)
   found.set(revision, change)
   if (++change.count <= maxKeysPerRevision) change.keys.push({ key, version })
   if (key.startsWith(change.commonPrefix)) return

@@ -161,15 +161,27 @@ export class KeyspaceReader {
    * permission.
    */
   async get(key: string, at: number = this.revision): Promise<KeyValue | undefined> {
-    const { index, engine, log } = this.state
+    const { index } = this
     const slot = index.find(key)
     const record = slot < 0 ? notFound : index.visibleRecordAt(slot, at)
     if (record === notFound) return undefined
     const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
-    const row = main > log.flushedRevision ? log.unflushed.get(main, sub) : await engine.get(revisionKey(main, sub))
-    this.throwIfCancelledOrCompacted()
+    const row = await this.#readRow(main, sub)
     if (row !== undefined) return decodeRow(row)
     if (at < this.state.compactRevision) throw new RequestError('Compacted')
     throw this.state.reportLostRow({ main, sub })
+  }
+
+  /** True if the revision `main` has a write with the number `sub`, of any key. */
+  async hasWrite(main: number, sub: number): Promise<boolean> {
+    return ((await this.#readRow(main, sub)) ?? (await this.#readRow(main, sub, true))) !== undefined
+  }
+
+  async #readRow(main: number, sub: number, isTombstone = false): Promise<Buffer | undefined> {
+    const { engine, log } = this.state
+    const row =
+      main > log.flushedRevision ? log.unflushed.get(main, sub) : await engine.get(revisionKey(main, sub, isTombstone))
+    this.throwIfCancelledOrCompacted()
+    return row
   }
 }
