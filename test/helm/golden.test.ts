@@ -305,7 +305,7 @@ for (const [file, manifests] of rendered) {
     const forUsers = access?.includes('"generate":true') ? ['--create-lifecycle-secret=true'] : []
     const granted = grantedPermissions(at(role, 'rules'))
     const forCas = annotations['keelson/authorities'] === undefined ? [] : ['/secrets get named']
-    const required = [...requiredPermissions([...argsOf(controller), ...forUsers]), ...forCas]
+    const required = [...requiredPermissions([...argsOf(controller), ...forUsers], annotations), ...forCas]
     assert.deepEqual(granted, [...new Set(required)].sort())
   })
 }

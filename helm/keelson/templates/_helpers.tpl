@@ -249,6 +249,17 @@ imagePullSecrets:
   value: k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID),k8s.node.name=$(NODE_NAME),k8s.{{ .workload }}.name={{ .name }},k8s.container.name={{ .container }}
 {{- end }}
 
+{{/* The names of the members' cert-manager Certificates, which the controller checks, separated by commas. */}}
+{{- define "keelson.watchedCertificates" -}}
+{{- $names := list -}}
+{{- range $side := list "peer" "client" -}}
+{{- if and $.Values.controller.enabled (eq (index $.Values.tls $side).mode "certManager") -}}
+{{- $names = append $names (printf "%s-%s" (include "keelson.fullname" $) $side) -}}
+{{- end -}}
+{{- end -}}
+{{ join "," $names }}
+{{- end }}
+
 {{/* The StatefulSet's annotations that the controller applies. */}}
 {{- define "keelson.controllerSettings" -}}
 {{- if and .Values.persistence.enabled .Values.controller.enabled }}
@@ -261,6 +272,12 @@ keelson/access: {{ include "keelson.accessAnnotation" . | quote }}
 {{- $pairs := list }}
 {{- range $side, $keeper := . }}{{ $pairs = append $pairs (printf "%s=%s" $side $keeper) }}{{ end }}
 keelson/authorities: {{ join "," $pairs }}
+{{- end }}
+{{- with include "keelson.watchedCertificates" . }}
+keelson/certificates: {{ . }}
+{{- end }}
+{{- if and .Values.controller.enabled .Values.backup.enabled }}
+keelson/backup-cronjob: {{ include "keelson.fullname" . }}-backup
 {{- end }}
 {{- if eq .Values.updateStrategy "managed" }}
 keelson/managed-updates: 'true'

@@ -22,6 +22,7 @@ import { HttpService } from '../controller/http-service.ts'
 import { AuthorityKeeper } from '../controller/keepers/authority-keeper.ts'
 import { BackupMonitor } from '../controller/keepers/backup-monitor.ts'
 import { CertificateKeeper } from '../controller/keepers/certificate-keeper.ts'
+import { CertificateMonitor } from '../controller/keepers/certificate-monitor.ts'
 import { LifecycleSecretKeeper } from '../controller/keepers/lifecycle-secret-keeper.ts'
 import type { KubeSet } from '../controller/model/kube.ts'
 import { outliveDeletedMembers } from './namespace-deletion.ts'
@@ -129,6 +130,11 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
       statefulSet,
     }),
     certificates,
+    certManager: new CertificateMonitor({
+      kube,
+      clock: realClock,
+      logger: logger.child('kubernetes/controller/keepers/certificate-monitor.ts'),
+    }),
     lifecycleSecret,
     kube,
     lifecycle,
@@ -165,9 +171,7 @@ async function start(config: ControllerConfig, logger: Logger, onFatal: (error: 
     clock: realClock,
     logger: logger.child('kubernetes/controller/keepers/backup-monitor.ts'),
     isLeading: () => controller.leading,
-    onCount: (count) => {
-      metrics.backupsNotContinued.value = count
-    },
+    metrics,
   }).run(stopping.signal)
   return async (): Promise<void> => {
     stopping.abort()

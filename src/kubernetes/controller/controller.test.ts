@@ -24,7 +24,7 @@ import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import { Controller } from './controller.ts'
 import type { ShutdownIntent } from './intent.ts'
 import type { Kube, KubeEvent, KubePod, KubeSet, LeaseRecord, MembershipConfigMap } from './model/kube.ts'
-import { metadataKeys } from './model/membership-map.ts'
+import { metadataKeys, parseStatus } from './model/membership-map.ts'
 import { readIntervalMs } from './shared-reads.ts'
 
 const clusterId = 0xc1n
@@ -311,6 +311,21 @@ test('a new StatefulSet gets the bootstrap record, then the permit, then one lea
   assert.equal(world.set?.annotations['keelson/membership'], '3/3 voters, leader k-0, synced')
   assert.equal(world.set?.annotations['keelson/cluster-id'], 'c1')
   assert.match(world.map?.data['status.yaml'] ?? '', /type: MembershipSynced\n {4}status: "True"/)
+})
+
+test('the holder of the lease exports the current value of each condition, and no earlier one', async () => {
+  const world = new World()
+  const exported = async () => (await world.metrics.render()).match(/(?<=^keelson_controller_condition\{).*/gm) ?? []
+  world.controller().start()
+  await world.live(20)
+  const conditions = parseStatus(world.map?.data)?.conditions ?? assert.fail()
+  assert.deepEqual(
+    await exported(),
+    conditions.map(({ type, status, reason }) => `reason="${reason}",status="${status}",type="${type}"} 1`),
+  )
+  world.apiAway = true
+  await world.live(20)
+  assert.deepEqual(await exported(), [])
 })
 
 test('after all volumes are lost, the forget-cluster annotation lets a new cluster bootstrap', async () => {

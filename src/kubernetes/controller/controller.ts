@@ -19,6 +19,7 @@ import { act } from './act.ts'
 import { getShutdownIntent, mustLeaveCluster, type ShutdownIntent } from './intent.ts'
 import type { AuthorityKeeper } from './keepers/authority-keeper.ts'
 import type { CertificateKeeper } from './keepers/certificate-keeper.ts'
+import { type CertificateMonitor, mergeConditions } from './keepers/certificate-monitor.ts'
 import type { LifecycleSecretKeeper } from './keepers/lifecycle-secret-keeper.ts'
 import { ControllerLease } from './lease.ts'
 import { type Plan, replacementCauses, type Step, type StepOutcome } from './model/actions.ts'
@@ -42,8 +43,9 @@ export interface ControllerOptions extends Pick<ObserverOptions, 'peerUrl' | 'po
   /** If undefined, tracing is disabled. */
   readonly tracer?: Pick<Tracer, 'start'> | undefined
   /** Undefined if the certificates are managed externally. */
-  readonly certificates?: Pick<CertificateKeeper, 'reconcile'> | undefined
+  readonly certificates?: Pick<CertificateKeeper, 'reconcile' | 'condition'> | undefined
   readonly authorities?: Pick<AuthorityKeeper, 'reconcile' | 'condition'> | undefined
+  readonly certManager?: Pick<CertificateMonitor, 'reconcile' | 'condition'> | undefined
   /** Undefined if the secret comes from a file, or calls are not signed. */
   readonly lifecycleSecret?: Pick<LifecycleSecretKeeper, 'reconcile'> | undefined
   readonly access?: Pick<AccessKeeper, 'reconcile' | 'condition' | 'conditionFor'> | undefined
@@ -103,6 +105,7 @@ export class Controller {
         logger.info(leading ? 'acquired the controller lease' : 'lost the controller lease', { identity })
         metrics.leaseHeld.value = leading ? 1 : 0
         metrics.accessFailing.value = 0
+        metrics.condition.clear()
         this.#updateBlockedMetric(undefined)
         this.trigger()
       },
@@ -253,6 +256,7 @@ export class Controller {
     await this.#options.lifecycleSecret?.reconcile()
     await this.#options.certificates?.reconcile()
     await this.#options.authorities?.reconcile()
+    await this.#options.certManager?.reconcile()
     const observation = await this.#observer.observe()
     const { access, onFatal } = this.#options
     const isBootstrapping = observation.observed.bootstrapRecord?.phase === 'permit'
@@ -267,9 +271,10 @@ export class Controller {
         ? withLeaderRejection(observation.observed, planned, step.slot, outcome.why)
         : planned
     this.#updateBlockedMetric(reported.held)
+    const complete = this.#withAllConditions(observation, reported)
+    this.#updateConditionMetric(complete)
     // The observation still contains the forgotten record, which the reporter would write back.
-    if (step?.kind !== 'forget')
-      await this.#reporter.reportReconcile(observation, this.#withAllConditions(observation, reported))
+    if (step?.kind !== 'forget') await this.#reporter.reportReconcile(observation, complete)
     // After a bootstrap permit, the initial member needs a moment to start.
     if (outcome !== undefined) return outcome.kind === 'done' && step?.kind !== 'permit' ? immediateMs : busyMs
     const isIdle =
@@ -278,8 +283,9 @@ export class Controller {
   }
 
   #withAllConditions({ observed, set }: Observation, planned: Plan): Plan {
-    const { access, authorities } = this.#options
-    const keepers = [set && access?.conditionFor(set), authorities?.condition].flatMap((each) => each ?? [])
+    const { access, authorities, certificates, certManager } = this.#options
+    const tls = mergeConditions([authorities?.condition, certificates?.condition, certManager?.condition])
+    const keepers = [set && access?.conditionFor(set), tls].flatMap((each) => each ?? [])
     const conditions = [...planned.conditions, ...keepers]
     return { ...planned, conditions: [...conditions, settledCondition(observed, { ...planned, conditions })] }
   }
@@ -336,6 +342,13 @@ export class Controller {
     metrics.learnerLag.value = summary.learnerLagEntries
     for (const state of podStates)
       metrics.podsByState.with(state).value = pods.filter((pod) => pod.state === state).length
+  }
+
+  #updateConditionMetric({ conditions }: Plan): void {
+    const { condition } = this.#options.metrics
+    condition.clear()
+    if (this.#lease.leading)
+      for (const { type, status, reason } of conditions) condition.with(type, status, reason).value = 1
   }
 
   #updateBlockedMetric(held: Plan['held']): void {

@@ -62,6 +62,31 @@ export const controllerMetricTable = {
     'keelson_controller_backups_not_continued',
     'Snapshots in the backup target that this cluster neither continues nor has replaced, according to the latest backup Job.',
   ),
+  backupLastSuccess: gauge(
+    'keelson_controller_backup_last_success_timestamp_seconds',
+    'Unix time of the last successful backup Job; 0 if none is known.',
+    ['cronjob'],
+  ),
+  backupFailing: gauge(
+    'keelson_controller_backup_failing',
+    'Whether a backup Job has failed since the last successful one: 1 or 0.',
+    ['cronjob'],
+  ),
+  backupInterval: gauge(
+    'keelson_controller_backup_interval_seconds',
+    'Longest time between two scheduled backups. Absent while the CronJob is suspended.',
+    ['cronjob'],
+  ),
+  backupEnabled: gauge(
+    'keelson_controller_backup_enabled_timestamp_seconds',
+    'Unix time at which the backup CronJob was created.',
+    ['cronjob'],
+  ),
+  condition: gauge(
+    'keelson_controller_condition',
+    '1 for the current status and reason of each condition. Only the holder of the lease exports it.',
+    ['type', 'status', 'reason'],
+  ),
   splitBrain: gauge('keelson_controller_split_brain', 'Whether more than one cluster ID is observed: 1 or 0.'),
   quorumMargin: gauge('keelson_controller_quorum_margin', 'Active voters beyond a quorum; -1 if there is no quorum.'),
   intentRequests: counter(

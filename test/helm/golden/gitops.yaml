@@ -185,6 +185,10 @@ rules:
   - apiGroups: ['']
     resources: [configmaps, events]
     verbs: [create]
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    resourceNames: [keelson-backup]
+    verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [keelson-controller]
@@ -424,8 +428,9 @@ metadata:
     keelson/volume-size: "10Gi"
     keelson/volume-access-modes: "ReadWriteOnce"
     keelson/access: "{\"declaration\":{\"owner\":\"kubernetes\"}}"
+    keelson/backup-cronjob: keelson-backup
     # The controller repeats this digest in keelson/health. A changed annotation does not raise the generation.
-    keelson/settings-digest: "09aa9f4ecb"
+    keelson/settings-digest: "a49c9130be"
 spec:
   serviceName: keelson-peers
   # After a power outage all pods must start together, because none becomes ready without a quorum.

@@ -230,6 +230,14 @@ rules:
     resources: [secrets]
     resourceNames: ["reports","keelson-root","keelson-client-tls","keelson-client-ca","keelson-peer-ca","keelson-peer-tls"]
     verbs: [get]
+  - apiGroups: [cert-manager.io]
+    resources: [certificates]
+    resourceNames: ["keelson-peer","keelson-client"]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    resourceNames: [keelson-backup]
+    verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [keelson-controller]
@@ -472,9 +480,11 @@ metadata:
     keelson/volume-class: "fast"
     keelson/access: "{\"connection\":{\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"rootCopy\":\"keelson-root-copy\",\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
     keelson/authorities: client=certManager,peer=certManager
+    keelson/certificates: keelson-peer,keelson-client
+    keelson/backup-cronjob: keelson-backup
     keelson/managed-updates: 'true'
     # The controller repeats this digest in keelson/health. A changed annotation does not raise the generation.
-    keelson/settings-digest: "13c393f09d"
+    keelson/settings-digest: "28454074f0"
 spec:
   serviceName: keelson-peers
   replicas: 5

@@ -20,11 +20,13 @@ export function grantedPermissions(rules: readonly Rule[]): readonly string[] {
   return [...new Set(lines)].sort()
 }
 
-/** Returns the permissions that a controller with these arguments needs. */
-export function requiredPermissions(args: readonly string[]): readonly string[] {
+/** Returns the permissions that a controller with these arguments needs, for a StatefulSet with these annotations. */
+export function requiredPermissions(args: readonly string[], annotations: object = {}): readonly string[] {
   const calls: readonly KubeCall[] = Object.values(kubeCalls)
   const isGiven = (flag: string): boolean => args.some((word) => word.startsWith(`--${flag}=`))
-  const made = calls.filter(({ flags }) => flags?.some(isGiven) ?? true)
+  const made = calls.filter(
+    ({ flags, annotation }) => flags?.some(isGiven) ?? (annotation === undefined || annotation in annotations),
+  )
   const lines = made.map(({ group, resource, verb, named }) => `${group}/${resource} ${verb}${named ? ' named' : ''}`)
   return [...new Set(lines)].sort()
 }

@@ -3,6 +3,7 @@
 import {
   type KubernetesObject,
   type V1ConfigMap,
+  type V1CronJob,
   type V1Lease,
   V1MicroTime,
   type V1OwnerReference,
@@ -22,6 +23,7 @@ import type {
   Kube,
   KubeBackupPod,
   KubeBackups,
+  KubeCertificates,
   KubeClaim,
   KubeDeclarations,
   KubeEvent,
@@ -39,7 +41,7 @@ import { getSavedSet, leaseSuffix, membershipLabels, membershipSuffix, metadataK
 import { ApiConnection, type ApiConnectionOptions } from './api-connection.ts'
 import { EventQueue } from './event-queue.ts'
 import { Informer } from './informer.ts'
-import { toBackupPod, toClaim, toKubeSet, toPod } from './kube-objects.ts'
+import { toBackupPod, toCertificate, toClaim, toCronJob, toKubeSet, toPod, type V1Certificate } from './kube-objects.ts'
 import { copySet, recreateSet } from './recreate-set.ts'
 
 export interface KubeClientOptions extends ApiConnectionOptions {
@@ -58,7 +60,7 @@ const tlsSecretType = 'kubernetes.io/tls'
 /** Kubernetes sets this label on every pod of a StatefulSet. */
 const podNameLabel = 'statefulset.kubernetes.io/pod-name'
 
-export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecrets {
+export class KubeClient implements Kube, KubeBackups, KubeCertificates, KubeDeclarations, KubeSecrets {
   readonly lease: LeaseClient
   readonly #name: string
   readonly #api: ApiConnection
@@ -171,11 +173,23 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
   }
 
   async listBackupPods(signal: AbortSignal): Promise<readonly KubeBackupPod[]> {
-    const selectors = {
-      labelSelector: `${metadataKeys.backupOf}=${this.#name}`,
-      fieldSelector: 'status.phase=Succeeded',
+    const labelSelector = `${metadataKeys.backupOf}=${this.#name}`
+    return (await this.#api.call<V1PodList>('listPods', { labelSelector, signal })).items.map(toBackupPod)
+  }
+
+  readCronJob: KubeBackups['readCronJob'] = async (name, signal) => {
+    const read = ignoreStatus([404], this.#api.call<V1CronJob>('readCronJob', { name, signal }))
+    return read.then((found) => found && toCronJob(found), toForbidden)
+  }
+
+  readCertificate: KubeCertificates['readCertificate'] = async (name) => {
+    try {
+      return toCertificate(await this.#api.call<V1Certificate>('readCertificate', { name }))
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== 404) return toForbidden(error)
+      // The API server names the object only if it knows the resource type.
+      return error.detail.includes(`"${name}"`) ? undefined : 'notInstalled'
     }
-    return (await this.#api.call<V1PodList>('listPods', { ...selectors, signal })).items.map(toBackupPod)
   }
 
   async readDeclarationPart(name: string): Promise<Buffer> {
@@ -298,6 +312,12 @@ export class KubeClient implements Kube, KubeBackups, KubeDeclarations, KubeSecr
     if (outlivesSet(object, set)) return []
     return [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: this.#name, uid: set.uid }]
   }
+}
+
+/** @throws any other error */
+function toForbidden(error: unknown): 'forbidden' {
+  if (error instanceof ApiError && error.code === 403) return 'forbidden'
+  throw error
 }
 
 /** Clients trust the CA, so a reinstallation on the same volumes must find it again. */

@@ -1,7 +1,10 @@
 /** Converts API server objects to the reduced forms that the controller uses. */
 
 import type {
+  V1Condition,
   V1Container,
+  V1CronJob,
+  V1ObjectMeta,
   V1PersistentVolumeClaim,
   V1Pod,
   V1PodSpec,
@@ -11,7 +14,9 @@ import type {
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import type {
   KubeBackupPod,
+  KubeCertificate,
   KubeClaim,
+  KubeCronJob,
   KubePod,
   KubeSet,
   PeerScheme,
@@ -105,7 +110,39 @@ function isContainerStopped({ phase, containerStatuses = [] }: V1PodStatus): boo
 export function toBackupPod({ metadata, status }: V1Pod): KubeBackupPod {
   const { finishedAt, message = '' } =
     status?.containerStatuses?.find(({ name }) => name === 'backup')?.state?.terminated ?? {}
-  return { name: metadata?.name ?? '', finishedMs: toEpochMs(finishedAt) ?? 0, message }
+  return {
+    name: metadata?.name ?? '',
+    phase: status?.phase ?? '',
+    createdMs: toEpochMs(metadata?.creationTimestamp) ?? 0,
+    finishedMs: toEpochMs(finishedAt) ?? 0,
+    message,
+  }
+}
+
+export function toCronJob({ metadata, spec, status }: V1CronJob): KubeCronJob {
+  return {
+    createdMs: toEpochMs(metadata?.creationTimestamp) ?? 0,
+    schedule: spec?.schedule ?? '',
+    isSuspended: spec?.suspend === true,
+    isActive: (status?.active?.length ?? 0) > 0,
+    lastScheduleMs: toEpochMs(status?.lastScheduleTime),
+    lastSuccessMs: toEpochMs(status?.lastSuccessfulTime),
+  }
+}
+
+export interface V1Certificate {
+  readonly metadata?: V1ObjectMeta
+  readonly status?: { readonly conditions?: readonly V1Condition[]; readonly renewalTime?: Date }
+}
+
+export function toCertificate({ metadata, status }: V1Certificate): KubeCertificate {
+  const [ready, issuing] = ['Ready', 'Issuing'].map((type) => status?.conditions?.find((each) => each.type === type))
+  const isReady = ready?.status === 'True'
+  return {
+    notReadySinceMs: isReady ? undefined : toEpochMs(ready?.lastTransitionTime ?? metadata?.creationTimestamp),
+    renewalMs: toEpochMs(status?.renewalTime),
+    message: (issuing ?? (isReady ? undefined : ready))?.message ?? '',
+  }
 }
 
 export function toClaim(claim: V1PersistentVolumeClaim): KubeClaim {

@@ -92,7 +92,7 @@ test('a CA with another key is reported, and never overwritten', async () => {
   world.storeCa(other)
   const { ca, problem } = await world.check('controller')
   assert.deepEqual(ca, other)
-  assert.match(problem ?? '', /give them the new CA/)
+  assert.match(problem ?? '', /give them the new CA and new client certificates/)
 })
 
 test('a failing API server is reported only if the failure lasts', async (t) => {

@@ -109,7 +109,9 @@ export class AuthorityKeeper {
     const danger = `${names.authority} is not the CA in ${names.pair}, so ${side}s that trust that CA fail after the next renewal`
     if (plan.kind === 'restore') return [`${danger}. Set tls.certManager.caKeeper=controller, which restores the CA`]
     if (plan.kind !== 'replaced') return []
-    return [`${danger}. Restore the Secret, or give them the new CA and renew the Certificate ${statefulSet}-${side}`]
+    return [
+      `${danger}. Restore the Secret, or give them the new CA${side === 'client' ? ' and new client certificates from it,' : ''} and renew the Certificate ${statefulSet}-${side}`,
+    ]
   }
 
   async #nextAuthority(

@@ -187,7 +187,14 @@ test('an unreadable Secret is reported once and left unchanged', async () => {
     /^the Secrets k-peer-ca and k-peer-tls cannot be used: .*Delete a Secret to have it recreated$/,
   )
   assert.equal(keeper.peerCredentials, undefined)
+  const conditions = [keeper.condition]
+  world.clock.advance(minuteMs)
+  conditions.push(keeper.condition)
   world.secrets.delete('k-peer-ca')
   await keeper.reconcile()
+  assert.deepEqual(
+    [...conditions, keeper.condition].map((each) => each?.reason),
+    [undefined, 'RenewalFailed', undefined],
+  )
   assert.match(world.pair().data['tls.crt'] ?? '', /BEGIN CERTIFICATE/)
 })

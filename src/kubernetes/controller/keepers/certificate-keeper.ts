@@ -14,7 +14,7 @@ import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import type { Notice } from '../model/actions.ts'
+import type { Condition, Notice } from '../model/actions.ts'
 import type { Kube, KubeSecret, KubeSecrets } from '../model/kube.ts'
 import { type CertificateLifetimes, planRenewal, type StoredCertificates } from './renewal.ts'
 
@@ -43,6 +43,7 @@ export class CertificateKeeper {
   #lastCheckMs = Number.NEGATIVE_INFINITY
   #peerCredentials: (KeyPair & { readonly ca: string }) | undefined
   #lastError = ''
+  #failingSinceMs = 0
 
   constructor(options: CertificateKeeperOptions) {
     this.#options = options
@@ -53,6 +54,13 @@ export class CertificateKeeper {
    */
   get peerCredentials(): (KeyPair & { readonly ca: string }) | undefined {
     return this.#peerCredentials
+  }
+
+  /** Undefined unless the renewal has been failing for longer than a brief fault of the API server. */
+  get condition(): Condition | undefined {
+    if (this.#lastError === '' || this.#options.clock.monotonicMs() - this.#failingSinceMs < pollIntervalMs)
+      return undefined
+    return { type: 'CertificatesSynced', status: 'False', reason: 'RenewalFailed', message: this.#lastError }
   }
 
   /**
@@ -149,6 +157,7 @@ export class CertificateKeeper {
 
   /** Reports an error once, until the message changes. */
   #reportError(message: string): void {
+    if (this.#lastError === '') this.#failingSinceMs = this.#options.clock.monotonicMs()
     if (message === this.#lastError) return
     this.#options.logger.warn('cannot create or renew the certificates', { error: message })
     this.#options.kube.postEvent({ type: 'Warning', reason: 'CertificateFailed', message })

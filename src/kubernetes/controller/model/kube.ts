@@ -168,16 +168,44 @@ export interface Kube {
   readonly lease: LeaseClient
 }
 
-/** The pod of a backup Job that has succeeded. */
+/** The pod of a backup Job. */
 export interface KubeBackupPod {
   readonly name: string
+  readonly phase: string
+  readonly createdMs: number
   readonly finishedMs: number
   /** The termination message of the container `backup`. */
   readonly message: string
 }
 
+export interface KubeCronJob {
+  readonly createdMs: number
+  readonly schedule: string
+  readonly isSuspended: boolean
+  /** True while a scheduled Job has neither succeeded nor failed. */
+  readonly isActive: boolean
+  readonly lastScheduleMs: number | undefined
+  readonly lastSuccessMs: number | undefined
+}
+
 export interface KubeBackups {
   listBackupPods(signal: AbortSignal): Promise<readonly KubeBackupPod[]>
+  /** Returns undefined if the CronJob does not exist. A Role that is not the chart's may forbid the call. */
+  readCronJob(name: string, signal: AbortSignal): Promise<KubeCronJob | 'forbidden' | undefined>
+}
+
+/** A Certificate of cert-manager. */
+export interface KubeCertificate {
+  /** Undefined if the Certificate is ready. */
+  readonly notReadySinceMs: number | undefined
+  readonly renewalMs: number | undefined
+  /** cert-manager's description of the issuance that is under way or has failed, or ''. */
+  readonly message: string
+}
+
+export interface KubeCertificates {
+  /** Returns undefined if the Certificate does not exist, and `notInstalled` if the cluster has no such resource type. */
+  readCertificate(name: string): Promise<KubeCertificate | 'forbidden' | 'notInstalled' | undefined>
 }
 
 export interface KubeDeclarations {

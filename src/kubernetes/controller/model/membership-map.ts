@@ -29,6 +29,9 @@ export const metadataKeys = {
   countOutlasted: 'keelson/count-outlasted',
   /** Who keeps each CA from which cert-manager issues: `client=controller,peer=certManager`. */
   authorities: 'keelson/authorities',
+  /** The names of the release's cert-manager Certificates, separated by commas. */
+  certificates: 'keelson/certificates',
+  backupCronJob: 'keelson/backup-cronjob',
   volumeDeleted: 'keelson/volume-deleted',
   keptData: 'keelson/kept-data',
   volumeSize: 'keelson/volume-size',

@@ -37,7 +37,17 @@ const rules: readonly Rule[] = [
   { state: 'Progressing', type: 'Progressing', status: 'True' },
   { state: 'Progressing', type: 'VolumesSynced', status: 'False' },
   { state: 'Progressing', type: 'AccessSynced', status: 'Unknown', reason: /^(NoLeader|Pending)$/ },
+  { state: 'Progressing', type: 'CertificatesSynced', status: 'Unknown' },
 ]
+
+function matches({ type, status, reason }: Rule, condition: Condition): boolean {
+  return condition.type === type && condition.status === status && reason?.test(condition.reason) !== false
+}
+
+/** Returns the state of a release in which only this condition is unusual. */
+export function judgeCondition(condition: Condition): HealthState {
+  return rules.find((rule) => matches(rule, condition))?.state ?? 'Healthy'
+}
 
 /** Returns the condition `Settled`, whose reason is the state. `conditions` are all the others. */
 export function settledCondition(observed: ObservedState, plan: Pick<Plan, 'pods' | 'conditions'>): Condition {
@@ -49,11 +59,9 @@ function judge(
   { set, policy }: ObservedState,
   { pods, conditions }: Pick<Plan, 'pods' | 'conditions'>,
 ): [state: HealthState, message: string] {
-  for (const { state, type, status, reason: pattern } of rules) {
-    const found = conditions.find((each) => each.type === type && each.status === status)
-    if (found === undefined || pattern?.test(found.reason) === false) continue
-    const detail = found.message === '' ? '' : `: ${found.message}`
-    return [state, state === 'Healthy' ? '' : `${type} is ${status} (${found.reason})${detail}`]
+  for (const rule of rules) {
+    const found = conditions.find((each) => matches(rule, each))
+    if (found !== undefined) return [rule.state, rule.state === 'Healthy' ? '' : describeCondition(found)]
   }
   // With OnDelete and no managed updates, or with a partition, outdated pods stay until the user replaces them.
   const isUpdated = set?.updatesPods === true || policy.managedUpdates
@@ -64,6 +72,10 @@ function judge(
     if (isUpdated && pod.revision !== set?.updateRevision) return ['Progressing', `pod ${ordinal} is not updated yet`]
   }
   return ['Healthy', '']
+}
+
+export function describeCondition({ type, status, reason, message }: Condition): string {
+  return `${type} is ${status} (${reason})${message === '' ? '' : `: ${message}`}`
 }
 
 /** Returns the value of the annotation, or undefined if the conditions lack `Settled`. */
