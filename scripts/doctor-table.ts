@@ -36,6 +36,7 @@ const checks: Readonly<Record<CheckName, readonly [warning: string, critical: st
   files: ['80% of the limit on open files is used', ''],
   connections: ['80% of the limit on connections is used', ''],
   hash: ['', 'With `--hash`: members hold different data'],
+  controller: ['Through `kubectl keelson`: no controller is active, or a [condition](kubernetes.md#status) needs you or has been bad for 15 minutes', 'The condition is `Available` or `SplitBrain`'],
   backups: ['Through `kubectl keelson`: the snapshots or the archive are failing, or a [restore would refuse](../runbooks.md#restore-would-refuse)', ''],
 }
 

@@ -40,6 +40,7 @@ export type CheckName =
   | 'files'
   | 'connections'
   | 'hash'
+  | 'controller'
   | 'backups'
 
 export interface Finding {

@@ -6,8 +6,8 @@ import { type Finding, findWorstSeverity, type Severity } from '../../operations
 import { badArguments, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
-import { checkBackups } from './doctor/backups.ts'
 import { gatherCertificates, gatherHashes, gatherReplica } from './doctor/gather.ts'
+import { checkRelease } from './doctor/release.ts'
 import { scrubMembers } from './doctor/scrub.ts'
 import { diagnoseStalledLogin } from './doctor/stalled-login.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
@@ -33,7 +33,7 @@ disk latency, damaged files, CPU load, versions, clocks, certificate expiry, ope
 it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 With --scrub, one member after another verifies the checksums in all of its files. One endpoint is enough: a member
 that cannot be reached from here is checked through the members that can. On Kubernetes, the plugin also checks the
-release's snapshots and archive. Every endpoint must respond, and belong to the same cluster.
+controller's conditions, the snapshots and the archive. Every endpoint must respond, and belong to the same cluster.
 
 Exits with 0 if nothing is wrong, 1 on a warning, and 2 on a critical finding. Changes nothing, but a member repairs
 the damage that a scrub finds.`,
@@ -44,35 +44,48 @@ the damage that a scrub finds.`,
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 0) throw badArguments('doctor accepts no arguments')
-    const { globals } = session
-    const timeoutMs = globals['command-timeout']
-    const access = await session.access()
-    const client = await session.client()
-    const [{ credentials }, endpoints] = [await session.clientOptions(), await session.endpoints()]
-    const stalled = await diagnoseStalledLogin(client, { credentials, endpoints, access, timeoutMs })
-    if (stalled !== undefined) return report(session, [...stalled, ...(await checkBackups(session))])
-    const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })
-    const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
-    const before = await observer.observe()
-    const split = findSplit({ view: before })
-    if (split !== undefined) return report(session, [split])
-    const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
-    // A member that has found damage may be closed for its repair, and may be the only endpoint.
-    const view =
-      scrubs !== undefined && [...scrubs.values()].every(({ complete, damage }) => complete && damage.length === 0)
-        ? await observer.observe()
-        : before
-    const evidence = {
-      view,
-      scrubs,
-      certificates: await gatherCertificates(view, { ...access, path: globals.cert || 'this client' }, timeoutMs),
-      hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
-      replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
-      nowMs: Date.now(),
-    }
-    await report(session, [...checks.flatMap((check) => check(evidence)), ...(await checkBackups(session))])
+    const ofMembers = await checkMembers(session, flags).catch(async (error: unknown) => {
+      // The controller may know why no member can be reached.
+      const known = (await checkRelease(session)).filter(({ advice }) => advice !== undefined)
+      for (const finding of known) session.printStderr(formatFinding(finding).trimEnd())
+      throw error
+    })
+    await report(session, [...ofMembers, ...(await checkRelease(session))])
   },
 })
+
+async function checkMembers(
+  session: Session,
+  flags: { readonly hash: boolean; readonly scrub: boolean },
+): Promise<readonly Finding[]> {
+  const { globals } = session
+  const timeoutMs = globals['command-timeout']
+  const access = await session.access()
+  const client = await session.client()
+  const [{ credentials }, endpoints] = [await session.clientOptions(), await session.endpoints()]
+  const stalled = await diagnoseStalledLogin(client, { credentials, endpoints, access, timeoutMs })
+  if (stalled !== undefined) return stalled
+  const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })
+  const onProgress = (line: string): void => session.printStderr(escapeForTerminal(line))
+  const before = await observer.observe()
+  const split = findSplit({ view: before })
+  if (split !== undefined) return [split]
+  const scrubs = flags.scrub ? await scrubMembers(client, before, { timeoutMs, onProgress }) : undefined
+  // A member that has found damage may be closed for its repair, and may be the only endpoint.
+  const view =
+    scrubs !== undefined && [...scrubs.values()].every(({ complete, damage }) => complete && damage.length === 0)
+      ? await observer.observe()
+      : before
+  const evidence = {
+    view,
+    scrubs,
+    certificates: await gatherCertificates(view, { ...access, path: globals.cert || 'this client' }, timeoutMs),
+    hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
+    replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),
+    nowMs: Date.now(),
+  }
+  return checks.flatMap((check) => check(evidence))
+}
 
 /** @throws Failure with the exit code of the worst finding, unless that code is 0 */
 async function report(session: Session, found: readonly Finding[]): Promise<void> {
