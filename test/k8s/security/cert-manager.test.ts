@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { get } from 'node:https'
 import { join } from 'node:path'
-import { after, before, type TestContext, test } from 'node:test'
+import { after, beforeEach, type TestContext, test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { longLimitMs } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -29,8 +29,9 @@ const host = 'keelson-0.keelson-peers.default.svc'
 const company = 'tls.certManager.issuerRef.kind=ClusterIssuer,tls.certManager.issuerRef.name=company'
 let manager: CertManager
 
-before(async () => {
-  if (skip) return
+// Not `before`, which would not wait for the control plane.
+beforeEach(async () => {
+  if (skip || manager !== undefined) return
   manager = await CertManager.start(release.plane)
   await manager.addClusterIssuer('company')
 })
