@@ -30,7 +30,8 @@ const sessionRules: OptionRules<SessionOptions & CallOptions> = {
   ...callRules,
 }
 
-const defaultTtlSeconds = 60
+/** The default TTL of a session, as in etcd's client. */
+export const defaultTtlSeconds = 60
 /** The default TTL of `lock`, `elect` and `register`. */
 export const shortTtlSeconds = 10
 

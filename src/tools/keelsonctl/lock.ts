@@ -2,6 +2,7 @@
 import { causeMessage } from '../../base/error-message.ts'
 import { type Grant, runOnce, unwrap } from '../../client/exclusive.ts'
 import { getRequest } from '../../client/kv-messages.ts'
+import { defaultTtlSeconds } from '../../client/session.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, integer } from '../../platform/command-line/flags.ts'
@@ -11,9 +12,6 @@ import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
 import { rangeReport } from './shared/kv-report.ts'
 import type { Session } from './shared/session.ts'
-
-/** What etcdctl uses for `--ttl=0`. */
-const unsetTtlSeconds = 60
 
 interface LockContext {
   readonly session: Session
@@ -48,7 +46,7 @@ that it has started then get SIGTERM, and the command exits with 1 once the prog
       client,
       name,
       (_, grant) => (program.length > 0 ? runLocked(context, grant, program) : hold(context, grant)),
-      { ttlSeconds: flags.ttl > 0 ? flags.ttl : unsetTtlSeconds, signal: interrupt.signal },
+      { ttlSeconds: flags.ttl > 0 ? flags.ttl : defaultTtlSeconds, signal: interrupt.signal },
     )
     const code = unwrap(result)
     if (loss !== undefined && program.length > 0 && !context.isKeptRunning) {
