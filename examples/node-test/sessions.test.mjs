@@ -20,6 +20,15 @@ test('a login expires after an hour', async () => {
   assert.equal(await client.getJson('logins/alice'), undefined)
 })
 
+test('a login survives a crash of the server', async () => {
+  await client.putJson('logins/alice', { role: 'admin' })
+
+  server.kill(0)
+  await server.restart(0)
+  await client.waitUntilReady()
+  assert.deepEqual(await client.getJson('logins/alice'), { role: 'admin' })
+})
+
 test('concurrent logins are all counted', async () => {
   const countLogin = () => client.update('logins/count', (count) => String(Number(count ?? 0) + 1))
   await Promise.all([countLogin(), countLogin(), countLogin()])

@@ -26,16 +26,19 @@ export class Relay {
   readonly #server: Server = createServer(socketOptions, (socket) => this.#accept(socket))
   readonly #connections = new Set<Connection>()
   readonly #allows: RelayFilter
+  #port = 0
   #targetPort: number | undefined
 
   constructor(allows: RelayFilter) {
     this.#allows = allows
   }
 
-  /** Binds a free port, and returns its URL. */
+  /** Binds a free port, or after `close` the same port again, and returns its URL. */
   async listen(): Promise<string> {
-    await once(this.#server.listen(0, loopback), 'listening')
-    return `http://${loopback}:${(this.#server.address() as AddressInfo).port}`
+    this.#targetPort = undefined
+    await once(this.#server.listen(this.#port, loopback), 'listening')
+    this.#port = (this.#server.address() as AddressInfo).port
+    return `http://${loopback}:${this.#port}`
   }
 
   /** Sets the member's real port. Connections that were accepted earlier have waited for this call. */

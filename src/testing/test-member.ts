@@ -24,12 +24,15 @@ export class TestMember {
   isUnreachable = false
   /** The side of a network partition that this member is on. Only members in the same group reach each other. */
   group = 0
+  /** True from the end of a start until the member stops. */
+  isServing = false
   /** The fatal error that stopped this member, if any. */
   failure: Error | undefined
   readonly #clientRelay = new Relay(() => !this.isFrozen && !this.isUnreachable)
   readonly #peerRelay = new Relay((firstBytes) => this.#admitsPeer(firstBytes))
   readonly #cluster: readonly TestMember[]
-  readonly #clock = new TestClock()
+  readonly #files = new MemoryFiles()
+  #clock = new TestClock()
   readonly #started: RunningComponent[] = []
   #host: Host | undefined
   #isKilled = false
@@ -46,6 +49,10 @@ export class TestMember {
   /** Undefined while the member is stopped or is installing a snapshot. */
   get running(): Member | undefined {
     return this.#stopped === undefined ? this.#host?.running : undefined
+  }
+
+  get isKilled(): boolean {
+    return this.#isKilled
   }
 
   async reservePorts(): Promise<void> {
@@ -65,18 +72,40 @@ export class TestMember {
       }
       this.#opened = new Promise((onOpened) => {
         const embedding = {
-          overrides: { clock: this.#clock, leaseClock, files: new MemoryFiles() },
+          overrides: { clock: this.#clock, leaseClock, files: this.#files },
           onPeerPort: (host: Host, port: number): void => {
             this.#host = host
             this.#peerRelay.forwardTo(port)
             onOpened()
           },
-          onClientPort: (port: number): void => this.#clientRelay.forwardTo(port),
+          onClientPort: (port: number): void => {
+            this.#clientRelay.forwardTo(port)
+            this.isServing = this.#stopped === undefined
+          },
         }
         const shutdown = { add: onShutdown }
         void start({ config, logger, started: this.#started, shutdown, embedding }).then(resolve, reject).then(onOpened)
       })
     })
+  }
+
+  /**
+   * Starts a killed member again, with its data and on its ports. Call it once `stop` has resolved. An error is recorded in
+   * `failure`.
+   */
+  revive(options: CheckedOptions, leaseClock: Clock): void {
+    if (!this.#isKilled) return
+    this.#isKilled = false
+    this.#stopped = undefined
+    const clock = new TestClock()
+    this.#clock = clock
+    const fail = (error: unknown): void => {
+      // A start also fails if the member is stopped meanwhile.
+      if (this.#stopped === undefined && this.#clock === clock) this.failure ??= toError(error)
+    }
+    this.#opened = this.reservePorts().then(() => {
+      if (this.#stopped === undefined) this.start(options, leaseClock).catch(fail)
+    }, fail)
   }
 
   /** Applies changes of `isFrozen`, `isUnreachable` and `group` to the open connections. */
@@ -98,8 +127,12 @@ export class TestMember {
   }
 
   async #stop(): Promise<void> {
+    this.isServing = false
+    const closePorts = () => Promise.all([this.#clientRelay.close(), this.#peerRelay.close()])
     // With its connections gone, the member does not wait for clients to finish.
-    await Promise.all([this.#clientRelay.close(), this.#peerRelay.close(), this.#opened])
+    await Promise.all([closePorts(), this.#opened])
+    // `revive` may have been binding the ports.
+    await closePorts()
     for (const { stop } of this.#started.splice(0).toReversed()) {
       await stop().catch((error: unknown) => {
         this.failure ??= toError(error)

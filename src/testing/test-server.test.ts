@@ -35,11 +35,12 @@ test('advancing the clock revokes exactly the leases that are due', async () => 
   assert.deepEqual(await keysOf(client), [])
 })
 
-test('reset removes keys, leases, users and roles, even with authentication enabled', async () => {
+test('reset removes keys, leases, users, roles and quotas, even with authentication enabled', async () => {
   await using server = await TestServer.start()
   const client = server.client()
   await client.kv.put('leased', '', { leaseId: (await client.leases.grant(3600)).id })
   await client.kv.put('plain', '')
+  await client.quotas.set('tenant/', { keys: 1 })
   await client.auth.addRole('reader')
   await client.auth.addUser('root', 'secret')
   await client.auth.grantRole('root', 'root')
@@ -50,8 +51,19 @@ test('reset removes keys, leases, users and roles, even with authentication enab
     (await client.leases.list()).ids,
     await client.auth.users(),
     await client.auth.roles(),
+    (await client.quotas.list()).quotas,
   ]
-  assert.deepEqual(left, [[], [], [], []])
+  assert.deepEqual(left, [[], [], [], [], []])
+})
+
+test("reset lifts a block, even of the test's own address", async () => {
+  await using server = await TestServer.start()
+  const client = server.client()
+  await client.put('key', '')
+  for (const { id } of (await client.clients.list()).clients) await client.clients.disconnect(id, { blockSeconds: 600 })
+  await assert.rejects(client.get('key'), { reason: 'ClientBlocked' })
+  await server.reset()
+  assert.deepEqual(await keysOf(client), [])
 })
 
 test('a cluster survives a paused or partitioned leader, and converges after heal', async () => {
@@ -92,6 +104,35 @@ test('a member whose traffic is dropped still replicates, and a killed member is
   await assert.rejects(direct.get('key'), { reason: 'DeadlineExceeded' })
   server.heal()
   await eventually('the member is reachable again', () => direct.get('needs both survivors'))
+})
+
+test('killed members restart one by one, with their data and their endpoints', async () => {
+  await using server = await TestServer.start({ members: 3 })
+  const { endpoints } = server
+  const client = server.client({ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  await client.put('kept', '')
+  await client.put('leased', '', { leaseId: (await client.leases.grant(3600)).id })
+  for (const index of [0, 1, 2]) server.kill(index)
+  for (const index of [0, 1]) await server.restart(index)
+  await client.put('missed', '', { idempotent: true })
+  await server.restart(2)
+  assert.deepEqual(server.endpoints, endpoints)
+  const third = server.client({ endpoints: endpoints[2] ?? '', dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  assert.deepEqual(await keysOf(third), ['kept', 'leased', 'missed'])
+  await server.clock.advance('2h')
+  assert.deepEqual(await keysOf(third), ['kept', 'missed'])
+})
+
+test('a running member restarts, also twice at once, and a stop during a restart frees its port', async () => {
+  await using server = await TestServer.start()
+  const client = server.client({ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  await client.put('kept', '')
+  await Promise.all([server.restart(0), server.restart(0)])
+  assert.deepEqual(await keysOf(client), ['kept'])
+  const interrupted = assert.rejects(server.restart(0), /is stopped/)
+  await server.stop()
+  await interrupted
+  await assert.rejects(fetch(server.endpoint))
 })
 
 test('invalid arguments are rejected with their value', async () => {

@@ -8,7 +8,7 @@ import { Client } from '../client/client.ts'
 import type { ClientOptions } from '../client/options.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import type { Member } from '../server/member/member.ts'
-import { checkOptions, invalid, type TestServerOptions, toMilliseconds } from './options.ts'
+import { type CheckedOptions, checkOptions, invalid, type TestServerOptions, toMilliseconds } from './options.ts'
 import { deleteAllData } from './reset.ts'
 import { TestClock } from './test-clock.ts'
 import { TestMember } from './test-member.ts'
@@ -27,17 +27,20 @@ const waitTimeoutMs = 30_000
 
 export class TestServer implements AsyncDisposable {
   readonly clock: LeaseTime = { advance: (duration) => this.#advance(duration) }
+  readonly #options: CheckedOptions
   readonly #members: TestMember[] = []
   readonly #leaseClock = new TestClock()
   readonly #clients = new Set<Client>()
   #stopped: Promise<void> | undefined
 
-  private constructor() {}
+  private constructor(options: CheckedOptions) {
+    this.#options = options
+  }
 
   /** Resolves once every member serves clients. @throws TypeError if an option is invalid */
   static async start(options: TestServerOptions = {}): Promise<TestServer> {
     const checked = checkOptions(options)
-    const server = new TestServer()
+    const server = new TestServer(checked)
     const members = server.#members
     for (let index = 0; index < checked.members; index++) members.push(new TestMember(`member-${index}`, members))
     try {
@@ -70,10 +73,13 @@ export class TestServer implements AsyncDisposable {
 
   /** Waits for a leader that is not frozen and reaches a majority, and returns its index. */
   leader(): Promise<number> {
-    return this.#waitFor('a leader: a majority of the members must be running and connected', () => {
-      const index = this.#members.findIndex((member) => this.#leadsMajority(member))
-      return index < 0 ? undefined : index
-    })
+    return this.#waitFor(
+      'a leader: a majority of the members must be running and connected (see restart and heal)',
+      () => {
+        const index = this.#members.findIndex((member) => this.#leadsMajority(member))
+        return index < 0 ? undefined : index
+      },
+    )
   }
 
   /** Makes a member unresponsive to clients and to the other members, like a frozen process, until `heal`. */
@@ -93,10 +99,27 @@ export class TestServer implements AsyncDisposable {
     this.#applyFaults()
   }
 
-  /** Closes a member's ports and connections, like a crash. The member does not return. */
+  /** Closes a member's ports and connections, like a crash, until `restart`. */
   kill(index: number): void {
     this.#member(index).kill()
     this.#applyFaults()
+  }
+
+  /**
+   * Starts a killed member again, with its data and its endpoint. A running member is killed first. Resolves once the member
+   * serves clients, or once it runs if it cannot reach a majority.
+   */
+  async restart(index: number): Promise<void> {
+    const member = this.#member(index)
+    this.kill(index)
+    await member.stop()
+    this.#requireRunning()
+    member.revive(this.#options, this.#leaseClock)
+    this.#applyFaults()
+    await this.#waitFor(`${member.name} to restart`, () => {
+      const waitsForPeers = member.running !== undefined && !this.#reachesMajority(member)
+      return member.isServing || waitsForPeers || member.isKilled || undefined
+    })
   }
 
   /** Cuts one member off from all others until `heal`. Clients can still reach it. */
@@ -115,7 +138,7 @@ export class TestServer implements AsyncDisposable {
     this.#applyFaults()
   }
 
-  /** Undoes every fault except `kill`. */
+  /** Undoes every fault except `kill`, which `restart` undoes. */
   heal(): void {
     for (const member of this.#members) {
       member.isFrozen = false
@@ -126,8 +149,8 @@ export class TestServer implements AsyncDisposable {
   }
 
   /**
-   * Heals the cluster, disables authentication, and deletes all keys, leases, users, roles and alarms. The revision
-   * keeps growing.
+   * Heals the cluster, disables authentication, and deletes all keys, leases, users, roles, quotas, alarms and
+   * client blocks. The revision keeps growing.
    */
   async reset(): Promise<void> {
     this.heal()
@@ -178,6 +201,11 @@ export class TestServer implements AsyncDisposable {
       (other) => !other.isFrozen && other.group === group && other.running?.consensus.leader === running.memberId,
     )
     return 2 * followers.length > running.machine.confState.voters.length
+  }
+
+  #reachesMajority({ isFrozen, group }: TestMember): boolean {
+    const reached = this.#members.filter((other) => !other.isKilled && !other.isFrozen && other.group === group)
+    return !isFrozen && 2 * reached.length > this.#members.length
   }
 
   #running(): Member[] {
