@@ -33,6 +33,16 @@ const redialMsMin = 2000
 /** While calls fail on the only endpoint, this many checks in a row look for another member, and then one in this many. */
 const searchChecks = 5
 
+/** What the probes have found so far. */
+export interface Contact {
+  /** Counts the probes that reached a quorum. */
+  readonly healthyProbes: number
+  /** The bytes that the link in use has delivered. */
+  readonly bytesReceived: number
+  /** True if the latest check found that the member in use fails its probes, or passes only those that need no quorum. */
+  readonly lacksQuorum: boolean
+}
+
 export class Balancer {
   readonly #options: ClientOptions
   readonly #dialTimeoutMs: number
@@ -51,6 +61,8 @@ export class Balancer {
   /** The number of consecutive checks that followed such a failure. */
   #rejectedChecks = 0
   #isHealthy = false
+  #healthyProbes = 0
+  #lacksQuorum = (): boolean => false
   /** Aborts when the current link is replaced. */
   #tenure: AbortScope
   /** The selection in progress, shared by all calls that start during it. */
@@ -89,6 +101,11 @@ export class Balancer {
   /** True if the latest probe of the current link found a quorum. */
   get isHealthy(): boolean {
     return this.#isHealthy
+  }
+
+  get contact(): Contact {
+    const bytesReceived = this.#current?.bytesReceived ?? 0
+    return { healthyProbes: this.#healthyProbes, bytesReceived, lacksQuorum: this.#lacksQuorum() }
   }
 
   setEndpoints(endpoints: readonly string[] | string): void {
@@ -202,6 +219,7 @@ export class Balancer {
       spare: () => spare.get(),
       others: () => this.#order.filter((each) => each !== link.endpoint).map((each) => this.#linkTo(each)),
     }
+    this.#lacksQuorum = () => survey.read(link).state === 'unhealthy' || local.read(link).state === 'healthy'
     let verdict = await checkLink(survey, local, link, alternatives, isNeeded)
     // A member that had lost its leader has explained the failed calls, and has recovered.
     if (this.#isSearchDue() && verdict?.link === link && !verdict.reading.hasLostLeader) {
@@ -243,6 +261,7 @@ export class Balancer {
   #observe({ reading }: Verdict, used: Link | undefined): void {
     this.#isHealthy = reading.state === 'healthy'
     if (!this.#isHealthy) return
+    this.#healthyProbes++
     const isNewTerm = this.#term !== 0 && reading.term !== 0 && reading.term !== this.#term
     this.#term = reading.term || this.#term
     if (used !== undefined && (isNewTerm || reading.hasLostLeader)) expireForwardedCalls(used)

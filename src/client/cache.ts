@@ -6,6 +6,7 @@ import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, rep
 import { WatchCanceled } from './errors.ts'
 import type { KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
+import { monitorRules, type OutageMonitor, type OutageOptions } from './outages.ts'
 import { decodeJson, quoteKey } from './values.ts'
 import { toWatchEvents } from './watch.ts'
 
@@ -17,15 +18,14 @@ export interface CacheChange {
   readonly previous: string | undefined
 }
 
-export interface CacheOptions extends BackgroundOptions {
+export interface CacheOptions extends BackgroundOptions, OutageOptions {
   /** Called for each value that changes after the initial load, once all changes of its revision are applied. */
   readonly onChange?: ((change: CacheChange) => void) | undefined
 }
 
 export const cacheRules: OptionRules<CacheOptions> = {
   onChange: must.function,
-  onError: must.function,
-  signal: must.signal,
+  ...monitorRules,
 }
 
 /**
@@ -61,7 +61,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
       await cache.close()
       throw error
     }
-    cache.#done = cache.#maintain()
+    cache.#done = cache.#maintain(options)
     return cache
   }
 
@@ -122,13 +122,20 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     return this.#values
   }
 
-  #maintain(): Promise<void> {
+  #maintain(options: CacheOptions): Promise<void> {
+    const { signal } = this.#scope
+    const { onOutage, onRecovery, onError } = options
+    const outages = this.#client.monitorOutages({ onOutage, onRecovery, onError, signal })
+    const report = (error: unknown): void => {
+      outages.noteFailure(error)
+      this.#report(error)
+    }
     let loaded = true
-    return repeatUntilAborted(this.#scope.signal, this.#report, async (recovered) => {
+    return repeatUntilAborted(signal, report, async (recovered) => {
       if (!loaded) await this.#reload()
       loaded = false
       try {
-        await this.#follow(recovered)
+        await this.#follow(outages, recovered)
       } catch (error) {
         // A compaction is routine: the next step reloads the keys.
         if (!(error instanceof WatchCanceled) || error.compactRevision === 0) throw error
@@ -137,7 +144,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   }
 
   /** Applies watch events. Without `requireLeader`, a partitioned member would send no events and no error. */
-  async #follow(onProgress: () => void): Promise<void> {
+  async #follow(outages: OutageMonitor, onProgress: () => void): Promise<void> {
     const watch = this.#client.watch(this.#prefix, {
       prefix: true,
       startRevision: this.#revision + 1,
@@ -147,11 +154,12 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
       signal: this.#scope.signal,
     })
     let connections = 0
-    for await (const { created, events } of watch.wire()) {
+    for await (const { created, events } of watch.wire((error) => outages.noteFailure(error))) {
       if (created) {
         // A quiet watch advances without delivering batches.
         this.#revision = watch.nextRevision - 1
         if (++connections > 1 && !(await this.#checkHistory())) return
+        outages.noteSuccess()
         continue
       }
       onProgress()

@@ -72,6 +72,24 @@ export class NotLeading extends Error {
   }
 }
 
+/**
+ * Makes `instanceof` accept the errors of every copy of the class. A test often loads two copies: `keelson-client` for the
+ * program, and `keelson/client` through the test server. Subclasses keep the ordinary check.
+ */
+function recognizeCopies(name: string, type: abstract new (...args: never[]) => Error): void {
+  const brand = Symbol.for(`keelson.${name}`)
+  Object.defineProperty(type.prototype, brand, { value: true })
+  Object.defineProperty(type, Symbol.hasInstance, {
+    value(this: unknown, value: unknown): boolean {
+      if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, value)
+      return typeof value === 'object' && value !== null && brand in value
+    },
+  })
+}
+
+const publicErrors = { RequestError, RpcError, WatchCanceled, SnapshotDamaged, SessionExpired, NotLeading }
+for (const [name, type] of Object.entries(publicErrors)) recognizeCopies(name, type)
+
 const reasons = new Map(Object.entries(errorTable).map(([reason, { text }]) => [text as string, reason as Reason]))
 
 /** The errors whose message continues with a detail, each with the start of its message. */

@@ -29,7 +29,7 @@ const silenceMsMax = 1000
 /** How long a suspected link may take to recover once another link has proven its health. */
 const graceMs = 500
 /** Less than this is the HTTP/2 overhead of the probes, which a member sends even without a quorum. */
-const dataBytesMin = 1024
+export const dataBytesMin = 1024
 
 /** Tracks for how long a link has delivered no data during a survey. */
 export class Silence {

@@ -11,12 +11,14 @@ import {
   runElected,
   runLocked,
 } from './exclusive.ts'
+import { type WaitOptions, waitRules, waitUntilReady } from './first-contact.ts'
 import type { KeyPrefix } from './key-prefix.ts'
 import { type Bytes, wireKey, wireValue } from './keys.ts'
 import { Kv } from './kv.ts'
 import type { GetOptions, PutOptions, PutResult } from './kv-messages.ts'
 import { Leases } from './leases.ts'
 import { type CallOptions, callRules } from './options.ts'
+import { type MonitorOptions, monitorRules, type OutageMonitor } from './outages.ts'
 import { type RegisterOptions, Registration, registerRules } from './registration.ts'
 import { Session, type SessionOptions } from './session.ts'
 import type { Transport } from './transport.ts'
@@ -102,7 +104,7 @@ export class Namespace {
     checkArgument('an election name', name, must.string)
     checkArgument('the function to run as the leader', work, must.function)
     const value = wireValue(checkOptions('elect', options, electRules).value ?? '')
-    return runElected(this, name, work, { ...options, value })
+    return runElected(this, this.#transport, name, work, { ...options, value })
   }
 
   /** Writes a key that is deleted when this process dies, and is written again after an outage. */
@@ -117,6 +119,19 @@ export class Namespace {
   async cache(prefix: string, options: CacheOptions = {}): Promise<Cache> {
     checkArgument('a cache prefix', prefix, must.string)
     return Cache.open(this, prefix, checkOptions('cache', options, cacheRules), this.#transport.closed)
+  }
+
+  /**
+   * Waits until the cluster has a quorum and the client has logged in, as a service may at its start.
+   * @throws RequestError `DeadlineExceeded` after `timeoutMs`, or an error that waiting cannot fix, such as `AuthFailed`
+   */
+  async waitUntilReady(options: WaitOptions = {}): Promise<void> {
+    return waitUntilReady(this.#transport, checkOptions('waitUntilReady', options, waitRules))
+  }
+
+  /** Reports the outages of the cluster, for a program that has no cache, registration, election or watch to do so. */
+  monitorOutages(options: MonitorOptions): OutageMonitor {
+    return this.#transport.monitorOutages(checkOptions('monitorOutages', options, monitorRules))
   }
 
   /** Returns a view that adds `prefix` to every key, lock name and election name, on the same connections. */

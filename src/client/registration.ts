@@ -6,18 +6,18 @@ import { AbortScope, type BackgroundOptions, createReporter, repeatUntilAborted 
 import { waitUntilDeleted } from './key-events.ts'
 import type { Bytes } from './keys.ts'
 import type { Namespace } from './namespace.ts'
+import { monitorRules, type OutageOptions } from './outages.ts'
 import { type Session, shortTtlSeconds } from './session.ts'
 import { quoteKey } from './values.ts'
 
-export interface RegisterOptions extends BackgroundOptions {
+export interface RegisterOptions extends BackgroundOptions, OutageOptions {
   /** How long the key outlives a dead process. Default 10. */
   readonly ttlSeconds?: number | undefined
 }
 
 export const registerRules: OptionRules<RegisterOptions> = {
   ttlSeconds: must.integer,
-  onError: must.function,
-  signal: must.signal,
+  ...monitorRules,
 }
 
 /**
@@ -53,7 +53,7 @@ export class Registration implements AsyncDisposable {
     const registration = new Registration(client, key, value, options.ttlSeconds ?? shortTtlSeconds, scope)
     try {
       const first = await registration.#write()
-      registration.#done = registration.#maintain(first, createReporter(`register ${quoteKey(key)}`, options))
+      registration.#done = registration.#maintain(first, options)
       return registration
     } catch (error) {
       scope.abort()
@@ -72,16 +72,25 @@ export class Registration implements AsyncDisposable {
     await this.close()
   }
 
-  async #maintain(first: Written, report: (error: unknown) => void): Promise<void> {
+  async #maintain(first: Written, options: RegisterOptions): Promise<void> {
+    const { onOutage, onRecovery, onError } = options
+    const outages = this.#client.monitorOutages({ onOutage, onRecovery, onError, signal: this.#scope.signal })
+    const reportError = createReporter(`register ${quoteKey(this.#key)}`, options)
+    const report = (error: unknown): void => {
+      outages.noteFailure(error)
+      reportError(error)
+    }
     let pending: Written | undefined = first
     await repeatUntilAborted(this.#scope.signal, report, async (recovered) => {
       const { revision, lost } = pending ?? (await this.#write())
       pending = undefined
+      outages.noteSuccess()
       using registered = new AbortScope(this.#scope.signal, lost)
       try {
         await waitUntilDeleted(this.#client, this.#key, revision + 1, registered.signal)
       } catch (error) {
         if (!lost.aborted) throw error
+        outages.noteFailure(lost.reason)
       }
       recovered()
     })

@@ -27,6 +27,7 @@ import type { Link } from './link.ts'
 import { Login, rejectedTokensMax } from './login.ts'
 import { createMetadata, toWallClockMs } from './metadata.ts'
 import { type CallOptions, type ClientOptions, checkClientOptions, defaultDialTimeoutMs } from './options.ts'
+import { type MonitorOptions, OutageDetector, OutageMonitor } from './outages.ts'
 import { type Recovery, recoveryOf, retryDelayMs, wasRejectedWithoutLeader } from './retry.ts'
 import { sendUnary } from './unary-call.ts'
 import { UsedAddresses } from './used-addresses.ts'
@@ -46,11 +47,13 @@ export class Transport {
   readonly #options: ClientOptions
   readonly #closed = new AbortController()
   readonly #balancer: Balancer
+  readonly #outages: OutageDetector
   readonly #limiter = new CallLimiter()
   /** Undefined unless the client logs in by itself. */
   readonly #login: Login | undefined
   readonly #timeoutMs: number
   readonly #failsOver: boolean
+  #hasSucceeded = false
 
   /** @param failsOver false for an owner that monitors its one connection, and replaces the transport by itself */
   constructor(options: ClientOptions, { failsOver = true, usedAddresses = new UsedAddresses() } = {}) {
@@ -60,6 +63,7 @@ export class Transport {
     this.#login = options.credentials === undefined || options.token !== undefined ? undefined : new Login()
     this.#failsOver = failsOver
     this.#balancer = new Balancer(options, this.closed, () => this.token, { failsOver, usedAddresses })
+    this.#outages = new OutageDetector(this.#balancer)
   }
 
   /** Aborts when the transport is closed. The reason is the error that later calls fail with. */
@@ -75,6 +79,15 @@ export class Transport {
   /** How long a call may take to connect and get a response. */
   get callMsMax(): number {
     return (this.#options.dialTimeoutMs ?? defaultDialTimeoutMs) + (this.#timeoutMs || defaultTimeoutMs)
+  }
+
+  /** True once any unary call has succeeded, which proves that the connection settings can work. */
+  get hasSucceeded(): boolean {
+    return this.#hasSucceeded
+  }
+
+  monitorOutages(options: MonitorOptions): OutageMonitor {
+    return new OutageMonitor(this.#outages, options, this.closed)
   }
 
   get endpoints(): readonly string[] {
@@ -123,13 +136,15 @@ export class Transport {
       signal?.throwIfAborted()
       const token = this.#tokenFor(method, options)
       try {
-        return await sendUnary(link, method, request, {
+        const response = await sendUnary(link, method, request, {
           metadata: createMetadata(requireLeader, token),
           deadlineMs,
           signal,
           recovery: endpoint === undefined ? recovery : 'none',
           patientUntilMs,
         })
+        this.#hasSucceeded = true
+        return response
       } catch (error) {
         signal?.throwIfAborted()
         if (options.token === undefined && this.forgetToken(error, { token }) && ++rejectedTokens < rejectedTokensMax)

@@ -11,11 +11,12 @@ import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
 import { type Bytes, type KeyValue, type RangeOptions, rangeRules, toKeyValue, wireRange } from './keys.ts'
 import { rejectedTokensMax } from './login.ts'
+import { type OutageOptions, outageRules } from './outages.ts'
 import { retryDelayMs } from './retry.ts'
 import type { OpenStream, Transport } from './transport.ts'
 import { WatchProgress } from './watch-progress.ts'
 
-export interface WatchOptions extends RangeOptions {
+export interface WatchOptions extends RangeOptions, OutageOptions {
   /** The first revision to deliver. 0 means the one after the current revision. */
   readonly startRevision?: number | undefined
   /** Includes the previous key-value pair in each event. */
@@ -36,6 +37,7 @@ export interface WatchOptions extends RangeOptions {
 
 const watchRules: OptionRules<WatchOptions> = {
   ...rangeRules,
+  ...outageRules,
   startRevision: must.integer,
   prevKv: must.boolean,
   without: oneOf('puts', 'deletes'),
@@ -144,13 +146,17 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     }
   }
 
-  /** Yields the raw batches. A watch can be read only once: either with this method or with `for await`. */
-  async *wire(): AsyncGenerator<WireBatch> {
+  /**
+   * Yields the raw batches. A watch can be read only once: either with this method or with `for await`.
+   * @param onRetry called with each error after which the watch opens a new stream
+   */
+  async *wire(onRetry?: (error: unknown) => void): AsyncGenerator<WireBatch> {
     if (this.#iterated) throw new TypeError('a watch can be iterated only once')
     this.#iterated = true
-    const { signal } = this.#options
+    const { signal, onOutage, onRecovery } = this.#options
     using scope = new AbortScope(signal, this.#closed.signal)
     const stopped = scope.signal
+    using outages = this.#transport.monitorOutages({ onOutage, onRecovery, signal: stopped })
     let rejectedTokens = 0
     for (let attempt = 1; !stopped.aborted; attempt++) {
       let opened: OpenStream<WatchStream> | undefined
@@ -158,7 +164,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         opened = await this.#open(stopped)
         for await (const batch of this.#batches(stopped)) {
           rejectedTokens = 0
-          if (!batch.created) attempt = 0
+          if (batch.created) outages.noteSuccess()
+          else attempt = 0
           yield batch
         }
         this.#transport.leave(opened.link)
@@ -171,6 +178,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
           if (!isStale || ++rejectedTokens === rejectedTokensMax) throw error
           continue
         }
+        outages.noteFailure(error)
+        onRetry?.(error)
       } finally {
         this.#stream?.cancel()
         this.#stream = undefined

@@ -14,6 +14,17 @@ Promise.all([import('keelson/client'), import('keelson/testing')]).then(([{ Clie
   console.log(Client === require('keelson/client').Client, TestServer === require('keelson/testing').TestServer)
 })`
 
+const sharedErrors = `
+async function main() {
+  const copies = ['keelson-client', 'keelson/client']
+  const modules = [...copies.map((name) => require(name)), ...(await Promise.all(copies.map((name) => import(name))))]
+  const server = await require('keelson/testing').TestServer.start()
+  const error = await server.client({ requestTimeoutMs: 60000 }).put('key', '', { leaseId: 1n }).catch((error) => error)
+  await server.stop()
+  console.log(modules.map(({ RequestError, RpcError }) => error instanceof RequestError && !(error instanceof RpcError)).join())
+}
+main()`
+
 const typedProgram = `
 import { type Client, KvService, type Namespace } from 'keelson-client'
 import { Client as BundledClient } from 'keelson/client'
@@ -43,6 +54,11 @@ test('the libraries of the keelson package', async (t) => {
   await t.test('import and require return the same classes', async () => {
     await writeFile(join(project, 'both.cjs'), bothLoaders)
     assert.equal(await run(project, 'node', 'both.cjs'), 'true true\n')
+  })
+
+  await t.test("the errors of the test server's client are instances of both packages' classes", async () => {
+    await writeFile(join(project, 'errors.cjs'), sharedErrors)
+    assert.equal(await run(project, 'node', 'errors.cjs'), 'true,true,true,true\n')
   })
 
   await t.test("the example for Jest passes in Jest's default mode", async () => {
