@@ -60,13 +60,19 @@ const datascale = command({
     if (interrupt.signal.aborted) throw new Failure(interrupt.exitCode, '')
     if (flags['auto-compact']) await compactAndReport(session, clients.first, revision)
     if (flags['auto-defrag']) await defragmentAndReport(session, clients.first)
+    const result = {
+      passed: errors.size === 0,
+      keys: load.count,
+      memory_bytes: after - before,
+      errors: Object.fromEntries(errors),
+    }
     if (errors.size > 0) {
       const lines = [...errors].map(([text, count]) => `FAIL: ERROR(${text}) -> ${count}\n`)
-      await session.out('FAIL: too many errors\n', ...lines)
+      await session.printResult(result, 'FAIL: too many errors\n', ...lines)
       throw new Failure(ExitCode.Error, '')
     }
     const usedMb = ((after - before) / 1024 ** 2).toFixed(2)
-    await session.out(`PASS: Approximate system memory used : ${usedMb} MB.\n`)
+    await session.printResult(result, `PASS: Approximate system memory used : ${usedMb} MB.\n`)
   },
 })
 
@@ -108,7 +114,8 @@ async function readResidentMemory(session: Session, when: 'before' | 'after'): P
     if (!(error instanceof Error)) throw error
     await session.out(`fetch error: ${error.message}\n`)
   }
-  await session.out(`FAIL: Could not read ${memoryMetric} ${when} the put operations.\n`)
+  const problem = `Could not read ${memoryMetric} ${when} the put operations`
+  await session.printResult({ passed: false, errors: { [problem]: 1 } }, `FAIL: ${problem}.\n`)
   throw new Failure(ExitCode.Error, '')
 }
 
@@ -205,7 +212,14 @@ async function reportPerfResult(session: Session, result: LoadResult, wanted: nu
   const deviation = `${deviationSeconds.toFixed(6)}s`
   addResult(deviationSeconds <= deviationSecondsMax, `Stddev is ${deviation}`, `Stddev too high: ${deviation}`)
   lines.push(passed ? 'PASS' : 'FAIL')
-  await session.out(`${lines.join('\n')}\n`)
+  const json = {
+    passed,
+    writes_per_second: throughput,
+    slowest_seconds: slowestSeconds,
+    stddev_seconds: deviationSeconds,
+    errors: Object.fromEntries(errors),
+  }
+  await session.printResult(json, `${lines.join('\n')}\n`)
   if (!passed) throw new Failure(ExitCode.Error, '')
 }
 

@@ -6,6 +6,7 @@ import { bool } from '../../platform/command-line/flags.ts'
 import { parseInt64 } from '../../platform/command-line/go-text.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
+import { headerJson } from './shared/messages.ts'
 
 export const compaction = command({
   name: 'compaction',
@@ -19,8 +20,12 @@ export const compaction = command({
     const revision = readRevision(given)
     // Deleting a long history can take longer than the request timeout.
     const timeoutMs = flags.physical ? 0 : undefined
-    await (await session.client()).kv.compact(revision, { physical: flags.physical, timeoutMs })
-    await session.out(`compacted revision ${revision}\n`)
+    const client = await session.client()
+    const header = await client.kv.compact(revision, { physical: flags.physical, timeoutMs })
+    await session.printResult(
+      { header: headerJson(header), compact_revision: revision },
+      `compacted revision ${revision}\n`,
+    )
   },
 })
 

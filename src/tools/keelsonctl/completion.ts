@@ -29,7 +29,7 @@ export const completion = command({
     if (!Object.hasOwn(scripts, shell)) {
       throw new UsageFailure(ExitCode.Error, `invalid argument "${shell}" for "${program.name} completion"`)
     }
-    await session.out(
+    await session.outVerbatim(
       scripts[shell as keyof typeof scripts](program.name.replace(' ', '-'), collectCompletionWords(program)),
     )
   },

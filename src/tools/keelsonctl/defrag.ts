@@ -15,6 +15,8 @@ import type { Session } from './shared/session.ts'
 const pollTimeoutMs = 5000
 const pollIntervalMs = 500
 
+type Outcome = { readonly endpoint: string; readonly took: string; readonly error?: string }
+
 export const defrag = command({
   name: 'defrag',
   usage: 'defrag',
@@ -30,43 +32,65 @@ error stops the command. The members' advertised client URLs must be reachable f
     ...clusterFlag,
     rolling: bool('defragment all members one at a time while the others are healthy, the leader last'),
   },
+  timeoutCause: 'the defragmentation needs a longer --command-timeout, or the cluster has no quorum',
   async run({ session, flags }) {
     const client = await session.client()
-    if (flags.rolling) return defragmentRolling(session, client)
-    let failed = false
-    for (const endpoint of await resolveTargetEndpoints(session, flags.cluster)) {
-      if (!(await defragment(session, client, endpoint))) failed = true
+    const outcomes: Outcome[] = []
+    try {
+      if (flags.rolling) await defragmentRolling(session, client, outcomes)
+      else await defragmentEach(session, client, await resolveTargetEndpoints(session, flags.cluster), outcomes)
+    } finally {
+      if (outcomes.length > 0) await session.printResult(outcomes)
     }
-    if (failed) throw new Failure(ExitCode.Error, '')
   },
 })
 
-/** Defragments one endpoint and prints the result. Returns true on success. */
-async function defragment(session: Session, client: Client, endpoint: string): Promise<boolean> {
+/** @throws Failure after the last endpoint, if any has failed */
+async function defragmentEach(
+  session: Session,
+  client: Client,
+  endpoints: readonly string[],
+  outcomes: Outcome[],
+): Promise<void> {
+  let cause: Error | undefined
+  for (const endpoint of endpoints) cause = (await defragment(session, client, endpoint, outcomes)) ?? cause
+  if (cause !== undefined) throw new Failure(ExitCode.Error, '', { cause })
+}
+
+/** Defragments one endpoint and prints the result, which it also adds to `outcomes`. Returns the error, if any. */
+async function defragment(
+  session: Session,
+  client: Client,
+  endpoint: string,
+  outcomes: Outcome[],
+): Promise<Error | undefined> {
   const start = performance.now()
   try {
     {
       using _ = showProgress({ label: `defragmenting ${endpoint}`, unit: 'seconds' })
       await client.maintenance.defragment({ endpoint })
     }
-    await session.out(`Finished defragmenting etcd member[${endpoint}]. took ${formatElapsed(start)}\n`)
-    return true
+    const took = formatElapsed(start)
+    outcomes.push({ endpoint, took })
+    await session.out(`Finished defragmenting etcd member[${endpoint}]. took ${took}\n`)
+    return undefined
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    session.printStderr(
-      `Failed to defragment etcd member[${endpoint}]. took ${formatElapsed(start)}. (${error.message})`,
-    )
-    return false
+    const took = formatElapsed(start)
+    outcomes.push({ endpoint, took, error: error.message })
+    session.printStderr(`Failed to defragment etcd member[${endpoint}]. took ${took}. (${error.message})`)
+    return error
   }
 }
 
 /** @throws Failure on the first error */
-async function defragmentRolling(session: Session, client: Client): Promise<void> {
+async function defragmentRolling(session: Session, client: Client, outcomes: Outcome[]): Promise<void> {
   const { globals } = session
   // Use only the members' advertised URLs, because a given endpoint may be an address shared by several members.
   const observer = new ClusterObserver(client, [], { access: await session.access(), timeoutMs: pollTimeoutMs })
   const done = new Set<bigint>()
-  const stopped = (reason: string) => new Failure(ExitCode.Error, `stopped after ${done.size} members: ${reason}`)
+  const stopped = (reason: string, cause?: Error) =>
+    new Failure(ExitCode.Error, `stopped after ${done.size} members: ${reason}`, { cause })
   let lastHealthyMs = performance.now()
   let lastReason = ''
   for (;;) {
@@ -90,7 +114,8 @@ async function defragmentRolling(session: Session, client: Client): Promise<void
       }
       case 'defragment': {
         const { endpoint, member } = step.view
-        if (!(await defragment(session, client, endpoint))) throw stopped(`${endpoint} failed`)
+        const error = await defragment(session, client, endpoint, outcomes)
+        if (error !== undefined) throw stopped(`${endpoint} failed`, error)
         done.add(member.id)
       }
     }

@@ -8,7 +8,7 @@ export const help = command({
   usage: 'help [command]',
   summary: 'Explains a command and its flags',
   async run({ program, session, args }) {
-    await session.out(formatHelp(program, args))
+    await session.outVerbatim(formatHelp(program, args))
   },
 })
 
@@ -17,7 +17,7 @@ export const options = command({
   usage: 'options',
   summary: 'Lists the flags that every command accepts',
   async run({ session }) {
-    await session.out(optionsHelp())
+    await session.outVerbatim(optionsHelp())
   },
 })
 
@@ -29,6 +29,9 @@ export const version = command({
     const api = serverVersion.split('.').slice(0, 2).join('.')
     // Scripts read etcdctl's version to choose their commands.
     const first = program.isEtcdctl ? `etcdctl version: ${serverVersion}` : `keelsonctl version: ${keelsonVersion}`
-    await session.out(`${first}\nAPI version: ${api}\n`)
+    await session.printResult(
+      { version: keelsonVersion, etcd_version: serverVersion, api_version: api },
+      `${first}\nAPI version: ${api}\n`,
+    )
   },
 })

@@ -54,6 +54,10 @@ With --prefix, prints one line per changed key, with the key in place of the val
         await session.print(revisionReport(session, revision, authors?.[i]))
       if (!page.more && page.compactRevision > 0)
         session.printStderr(`History before revision ${page.compactRevision} is compacted.`)
+      if (before === 0 && page.revisions.length === 0 && !page.more)
+        session.printStderr(
+          `No history for this exact key. To list the changes to all keys that start with it, add --prefix.`,
+        )
       left -= page.revisions.length
       before = page.more ? page.revisions.at(-1)?.modRevision : undefined
     }

@@ -35,6 +35,7 @@ export const makeMirror = command({
 Each revision becomes one transaction in the destination. Prints the number of mirrored keys every 30 seconds.
 Keys that exist only in the destination are kept. Leases and revision numbers are not mirrored.`,
   flags: mirrorFlags,
+  timeoutCause: 'the source or the destination has no quorum, or is overloaded',
   async run({ session, flags, args }) {
     const destination = singleArgument(args, 'make-mirror takes one destination argument')
     if (flags['no-dest-prefix'] && flags['dest-prefix'] !== '') {
@@ -58,7 +59,7 @@ async function mirrorUntilInterrupted(
   let progress = showProgress({ label: `copying to ${destination}`, unit: 'keys' })
   const timer = setInterval(() => {
     progress.clear()
-    void session.out(`${total}\n`)
+    void session.printResult({ mirrored_keys: total }, `${total}\n`)
   }, countMs)
   using interrupt = new Interrupt()
   try {

@@ -11,7 +11,7 @@ import { parseRangeFlags } from './get.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { field, headerFields } from './shared/fields.ts'
-import { omitZeroValues } from './shared/json.ts'
+import { type Json, omitZeroValues } from './shared/json.ts'
 import { callAndPrint, messageReport } from './shared/message-report.ts'
 import type { OutputChunk } from './shared/session.ts'
 
@@ -55,9 +55,7 @@ const get = command({
     const response = await session.call(methods.roleGet, { role })
     const { perm } = response
     const report = messageReport(methods.roleGet, response, formatPermissions(role, perm), {
-      perm: perm.map(({ permType, key, rangeEnd }) => {
-        return omitZeroValues({ permType, key: keyToBytes(key), range_end: keyToBytes(rangeEnd) })
-      }),
+      perm: perm.map(permissionJson),
     })
     await session.print({
       ...report,
@@ -136,6 +134,10 @@ function parsePermissionType(given: string): PermissionType {
   const name = given.toLowerCase()
   if (Object.hasOwn(permissionTypes, name)) return permissionTypes[name as keyof typeof permissionTypes]
   throw badArguments(`invalid permission type: ${given}\nUse one of: read, write, readwrite.`)
+}
+
+export function permissionJson({ permType, key, rangeEnd }: Permission): Json {
+  return omitZeroValues({ permType, key: keyToBytes(key), range_end: keyToBytes(rangeEnd) })
 }
 
 function permissionFields({ permType, key, rangeEnd }: Permission): string {

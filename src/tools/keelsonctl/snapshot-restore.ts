@@ -134,6 +134,14 @@ ${storeHelp}`,
         `restored snapshot ${path} to ${dataDir}: ${rows} rows, revision ${revision}, ` +
           `member ${hexId(memberId)} of cluster ${hexId(clusterId)}`,
       )
+      await session.printResult({
+        data_dir: dataDir,
+        member_id: hexId(memberId),
+        cluster_id: hexId(clusterId),
+        revision,
+        skipped_revisions: skippedRevisions,
+        rows,
+      })
       if (!isExplicit) session.printStderr(describeDefaultSkip(skippedRevisions))
       if (skippedRevisions === 0 && historyNote !== undefined) session.printStderr(historyNote)
     } catch (cause) {

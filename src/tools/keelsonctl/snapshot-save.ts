@@ -74,6 +74,7 @@ the snapshots from before a reinstallation or a restore:
       `File for a JSON report on the snapshots of other histories that --keep found (or ${reportVariable})`,
     ),
   },
+  timeoutCause: 'the transfer is slow, or the member has no quorum',
   async run({ session, args, flags, given }) {
     const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
     // Imported lazily, because no other command needs these modules.
@@ -114,9 +115,13 @@ the snapshots from before a reinstallation or a restore:
     if (!isOffline) await session.clientOptions()
     using member = isOffline ? undefined : await runStep(`save ${name}`, findMember(session, signal))
     const doubt = member?.doubt
+    const deleted: string[] = []
     const series: Series = {
       ...{ store, pattern, keep: doubt === undefined ? keep : 0, signal },
-      onDeleted: (deleted) => session.out(`Deleted ${escapeForTerminal(deleted)}\n`),
+      onDeleted: (older) => {
+        deleted.push(older)
+        return session.out(`Deleted ${escapeForTerminal(older)}\n`)
+      },
       warn: (message) => session.printStderr(`Warning: ${message}`),
     }
 
@@ -153,23 +158,34 @@ the snapshots from before a reinstallation or a restore:
     await session.out(`Snapshot saved at ${name}\n`)
     if (version !== '') await session.out(`Server version ${version}\n`)
     if (doubt !== undefined) series.warn(`${doubt}, so the snapshot may lack acknowledged writes`)
+    const printResult = (revision: number, kept: readonly KeptStep[] = []): Promise<void> =>
+      session.printResult({
+        name,
+        revision,
+        sha256: saved.digest,
+        version: version || undefined,
+        doubt,
+        deleted,
+        kept: kept.map((step) => ({ name: step.name, reason: step.reason })),
+      })
     if (!isS3(name) && keep === 0 && !(recipients.length > 0 && hasTime(name))) {
-      if (recipients.length === 0) return
+      if (recipients.length === 0 && session.format !== 'json') return
       await using history = await runStep(`read ${name} back`, openNewHistory(store, saved, signal))
-      return await recordOrigin(
-        { ...history, bytes: await store.size(name), isEncrypted: true },
-        'the next save compares',
-      )
+      if (recipients.length > 0)
+        await recordOrigin({ ...history, bytes: await store.size(name), isEncrypted: true }, 'the next save compares')
+      return await printResult(history.revision)
     }
     const fingerprint =
       recipients.length === 0 ? '' : ' and store its fingerprint, without which --keep never deletes it'
     await using history = await runStep(`read ${name} back${fingerprint}`, fullStore.readBackMakingRoom(series, saved))
     await session.out(`Read back: SHA-256 ${saved.digest}, revision ${history.revision}\n`)
     if (isS3(name) && hasTime(name)) await recordOrigin(history, '--keep needs in cold storage')
+    if (isOncePerRevision || keep === 0) await printResult(history.revision)
     if (isOncePerRevision) throw outdatedFailure(`${name} may be outdated, so no older snapshot was deleted`)
     if (keep === 0) return
     const steps = applyRetention(store, { pattern, newest: name, history, keep, signal })
-    const kept = await runStep('delete older snapshots', printRetention(steps, session))
+    const kept = await runStep('delete older snapshots', printRetention(steps, series, session))
+    await printResult(history.revision, kept)
     const report = await (await import('./snapshot-report.ts')).reportKept(session, kept, { pattern, name, flags })
     const reportFile = flags['report-file'] || session.environment[reportVariable]
     if (!reportFile) return
@@ -234,10 +250,14 @@ function saveFailure(message: string, options?: ErrorOptions): Failure {
 }
 
 /** Returns the steps that have left a snapshot in place. */
-async function printRetention(steps: AsyncIterable<RetentionStep>, session: Session): Promise<KeptStep[]> {
+async function printRetention(
+  steps: AsyncIterable<RetentionStep>,
+  series: Series,
+  session: Session,
+): Promise<KeptStep[]> {
   const kept: KeptStep[] = []
   for await (const step of steps) {
-    if (step.outcome === 'deleted') await session.out(`Deleted ${escapeForTerminal(step.name)}\n`)
+    if (step.outcome === 'deleted') await series.onDeleted(step.name)
     else if (step.outcome !== 'kept') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
     else await session.out(`Kept ${escapeForTerminal(step.name)}, because ${escapeForTerminal(step.reason)}\n`)
     if (step.outcome !== 'deleted') kept.push(step)

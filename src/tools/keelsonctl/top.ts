@@ -5,7 +5,6 @@ import { realClock, sleep, whenAborted } from '../../platform/io/clock.ts'
 import { ClusterObserver } from './shared/cluster-observer.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
-import { formatJson } from './shared/json.ts'
 import type { Session } from './shared/session.ts'
 import { buildFrame, type Frame } from './top/frame.ts'
 import { renderFrame } from './top/lines.ts'
@@ -77,7 +76,7 @@ async function printFrames(
     if (interrupt.signal.aborted) return
     const view = await observer.observe()
     const frame = buildFrame(view, before)
-    if (session.format === 'json') await session.out(`${formatJson(frameJson(frame))}\n`)
+    if (session.format === 'json') await session.printResult(frameJson(frame))
     else
       await session.out(
         `${renderFrame(frame, timeOfDay(), { columns, colour: false }).join('\n')}\n${once ? '' : '\n'}`,

@@ -5,7 +5,7 @@ import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
-import { formatPermissions } from './role.ts'
+import { formatPermissions, permissionJson } from './role.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { callAndPrint, messageReport } from './shared/message-report.ts'
@@ -57,6 +57,12 @@ const get = command({
     const client = await session.client()
     const response = await client.call(methods.userGet, { name })
     const { roles } = response
+    if (flags.detail && session.format === 'json') {
+      const permissions = []
+      for (const role of roles)
+        permissions.push({ role, perm: (await client.call(methods.roleGet, { role })).perm.map(permissionJson) })
+      return session.print(messageReport(methods.userGet, response, [], { roles, permissions }))
+    }
     if (!flags.detail || session.format !== 'simple') {
       const sentence = [
         `User: ${escapeForTerminal(name)}\n`,

@@ -81,7 +81,7 @@ const exportAccess = command({
       await import('./cluster.ts'),
     ]
     const declaration = exportDeclaration(await readAccessState(await session.client(), false))
-    await session.out(formatDeclaration(declaration, session.format === 'json' ? 'json' : 'yaml'))
+    await session.outVerbatim(formatDeclaration(declaration, session.format === 'json' ? 'json' : 'yaml'))
   },
 })
 

@@ -48,7 +48,8 @@ ${archiveHelp}`,
       else if ('gap' in entry) session.printStderr(describeGap(entry.gap.after, entry.gap.before))
       else {
         const changes = entry.changes.filter(({ isDelete }) => isDelete || !flags.deletes)
-        if (changes.length > 0) await session.out(changes.map((change) => formatChange(session, change)).join(''))
+        if (changes.length > 0)
+          await session.outVerbatim(changes.map((change) => formatChange(session, change)).join(''))
       }
     }
     if (problems.length > 0)

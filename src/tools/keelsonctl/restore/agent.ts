@@ -28,7 +28,7 @@ const revisionTimeoutMs = 10_000
 
 export async function runAgentStep(session: Session, args: readonly string[], flags: SourceFlags): Promise<void> {
   const [step, path = '', ...rest] = args
-  const print = (result: unknown): Promise<void> => session.out(`${JSON.stringify(result)}\n`)
+  const print = (result: unknown): Promise<void> => session.outVerbatim(`${JSON.stringify(result)}\n`)
   switch (step) {
     case 'volume':
       return print(await inspectVolume(session, path, rest))
@@ -38,7 +38,7 @@ export async function runAgentStep(session: Session, args: readonly string[], fl
       return print(await verify(session, path, flags))
     case 'send':
       return withSnapshotFile(path, flags, session, async (file) => {
-        for await (const chunk of file.chunks()) await session.out(chunk)
+        for await (const chunk of file.chunks()) await session.outVerbatim(chunk)
       })
     case 'stage':
       await stage(session, path, rest)

@@ -14,8 +14,11 @@ import { readBackupCronJob } from './targets.ts'
 
 const pollMs = 1_000
 
+/** The log is undefined if it cannot be read. */
+type FinishedJob = { readonly job: string; readonly log: string | undefined }
+
 /** Saves a snapshot in the release's target, and prints the Job's log. @throws Failure with the Job's error */
-export async function runBackupJob(site: Site): Promise<void> {
+export async function runBackupJob(site: Site): Promise<FinishedJob> {
   const { session, signal, namespace, kubectl } = site
   const name = (await createJob(site)).metadata?.name ?? ''
   session.printStderr(`Waiting for the Job ${name} of ${describeRelease(site)}`)
@@ -25,7 +28,8 @@ export async function runBackupJob(site: Site): Promise<void> {
         batch.readNamespacedJob({ namespace, name }),
       )
       const pods = await listPods(namespace, `${jobNameLabel}=${name}`)
-      if (job.status?.completionTime !== undefined) return await printLog(site, findNewest(pods)?.metadata?.name ?? '')
+      if (job.status?.completionTime !== undefined)
+        return { job: name, log: await printLog(site, findNewest(pods)?.metadata?.name ?? '') }
       const error = findJobError(job, pods, realClock.monotonicMs() - startMs)
       if (error !== undefined)
         throw new Failure(ExitCode.Error, `the backup failed: ${error}\nSee ${kubectl} describe job ${name}`)
@@ -61,14 +65,16 @@ async function createJob(site: Site): Promise<V1Job> {
   )
 }
 
-function printLog({ session, namespace }: Site, name: string): Promise<void> {
+function printLog({ session, namespace }: Site, name: string): Promise<string | undefined> {
   return namespace
     .call(CoreV1Api, { verb: 'get', resource: 'pods/log' }, (core, namespace) =>
       core.readNamespacedPodLog({ namespace, name, container: backupContainer }),
     )
     .then(
-      (log) => session.out(escapeLines(log)),
-      (error: unknown) =>
-        session.printStderr(`The backup succeeded, but its log cannot be read: ${errorMessage(error)}`),
+      (log) => session.out(escapeLines(log)).then(() => log),
+      (error: unknown) => {
+        session.printStderr(`The backup succeeded, but its log cannot be read: ${errorMessage(error)}`)
+        return undefined
+      },
     )
 }

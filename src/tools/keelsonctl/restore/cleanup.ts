@@ -38,7 +38,8 @@ export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   const plan = planCleanup(flags['keep-backups'] ? { ...observed, backups: [] } : observed)
   const names = [...plan.kept, ...plan.backups].map(nameItem)
   await session.out(describePlan(plan))
-  if (names.length === 0) return session.out('Nothing was changed: there is nothing to delete.\n')
+  const result = { changed: false, delete: names, keep: plan.staying }
+  if (names.length === 0) return session.printResult(result, 'Nothing was changed: there is nothing to delete.\n')
   await session.out('This may be the only copy of the writes that the cluster lacks. A deletion cannot be undone.\n')
   if (plan.backups.length > 0)
     await session.out(
@@ -49,7 +50,8 @@ export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
     code: deriveCode([observed.clusterId, ...names]),
     otherSubject: 'another list',
   }
-  if (!(await beforeAnyChange(signal, confirm(site, flags, question)))) return
+  if (!(await beforeAnyChange(signal, confirm(site, flags, question))))
+    return session.printResult({ ...result, confirm: question.code })
 
   if (observed.targets.snapshots !== undefined && !hasOwnBackup(observed, 'snapshots')) {
     session.printStderr('Backing up first, because this cluster has no snapshot yet')
@@ -61,6 +63,7 @@ export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   assert(!flags['dry-run'], 'a dry run deletes nothing')
   for (const kind of targetKinds) await removeBackups(site, observed, plan.backups, kind, 'delete')
   await deleteKept(site, plan)
+  await session.printResult({ ...result, changed: true })
   if (!plan.backups.some(({ kind }) => kind === 'snapshots')) return
   session.printStderr('Backing up, because the alert KeelsonBackupsNotContinued follows the latest backup')
   await runBackupJob(site)

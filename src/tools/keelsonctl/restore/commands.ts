@@ -37,12 +37,13 @@ export const backup = command({
   description: `Runs a Job of the release's backup CronJob, waits for it, and prints its log or its error. Like a scheduled backup, the Job
 saves and verifies a snapshot, and then deletes the oldest ones beyond backup.retention.`,
   async run({ session, args }) {
-    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    session.rejectFormats('fields', 'protobuf', 'table')
     if (args.length > 0 || session.globals.pod !== '')
       throw badArguments(
         "backup accepts no arguments and no --pod: 'backups' lists, and 'snapshot save' writes a local file",
       )
-    await withSite(session, (await import('./backup-job.ts')).runBackupJob)
+    const { runBackupJob } = await import('./backup-job.ts')
+    await withSite(session, async (site) => session.printResult(await runBackupJob(site)))
   },
 })
 
@@ -85,7 +86,7 @@ ${accessHelp}`,
     confirm,
   },
   async run({ session, args, flags, given }) {
-    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    session.rejectFormats('fields', 'protobuf', 'table')
     checkConfirmationFlags(flags)
     if (session.globals.pod !== '') throw badArguments('a restore replaces all members: remove --pod')
     const [name] = args
@@ -126,7 +127,7 @@ ${accessHelp}`,
     identity: releaseIdentity,
   },
   async run({ session, args, flags }) {
-    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    session.rejectFormats('fields', 'protobuf', 'table')
     checkConfirmationFlags(flags)
     if (args.length > 0 || session.globals.pod !== '')
       throw badArguments("cleanup accepts no arguments and no --pod: 'kept remove' deletes one directory")
@@ -146,7 +147,7 @@ restored by name. First stop any other cluster's backups into this target. After
 ${accessHelp}`,
   flags: { 'dry-run': bool('show what would be moved'), confirm },
   async run({ session, args, flags }) {
-    session.rejectFormats('fields', 'protobuf', 'table', 'json')
+    session.rejectFormats('fields', 'protobuf', 'table')
     checkConfirmationFlags(flags)
     if (args.length > 0 || session.globals.pod !== '') throw badArguments('set-aside accepts no arguments and no --pod')
     const { setRivalsAside } = await import('./set-aside.ts')

@@ -51,11 +51,13 @@ async function followEarlier(site: Site, { request, isFinished }: LatestRestore)
   )
   // The other members may still be joining.
   await followRestore(site, request.id)
+  await site.session.printResult({ changed: false, backup: request.backup, min_revision: request.minRevision })
 }
 
 async function finish(site: Site, { id, backup, minRevision }: RestoreRequest): Promise<void> {
   await followRestore(site, id)
-  await site.session.out(
+  await site.session.printResult(
+    { changed: true, backup, min_revision: minRevision },
     `Restored ${backup}. Revisions continue from ${minRevision}.\n` +
       `To go back, restore the kept data that '${site.plugin} backups' lists. To remove it, run '${site.plugin} cleanup --keep-backups'.\n`,
   )
@@ -85,7 +87,12 @@ async function prepare(
   const pointMs = 'point' in selection ? selection.point.timeMs : undefined
   const exactTime = pointMs === undefined ? [] : [`--to-time=${formatTime(pointMs)}`]
   const question = { verb: 'restore', code, otherSubject: 'another backup or cluster', flags: exactTime }
-  if (!(await confirm(site, flags, question))) return undefined
+  if (!(await confirm(site, flags, question))) {
+    const { description: backup, revision } = source
+    const time = pointMs === undefined ? undefined : formatTime(pointMs)
+    await session.printResult({ changed: false, backup, revision, to_time: time, confirm: code })
+    return undefined
+  }
   const id = randomBytes(8).toString('hex')
   session.printStderr(`Copying the backup to ${volume.name}`)
   // Another restore may have been requested or committed while the prompt was waiting.

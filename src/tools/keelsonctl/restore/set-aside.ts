@@ -17,15 +17,19 @@ export async function setRivalsAside(site: Site, flags: ConfirmationFlags): Prom
   const { origin, backups, targets } = observed
   if (origin === undefined) throw badArguments('the release has no backup target')
   const { own, rivals } = findRivals(origin, backups, Date.now())
-  if (rivals.length === 0) return session.out("Nothing was changed: no backup competes with this cluster's.\n")
+  const result = { changed: false, move: rivals.map(({ name }) => name) }
+  if (rivals.length === 0)
+    return session.printResult(result, "Nothing was changed: no backup competes with this cluster's.\n")
   await session.out(`To restore as the latest:\n${describe(own)}To move:\n${rivals.map(describe).join('')}`)
   const question = {
     verb: 'move these backups out of the target of',
     code: deriveCode(['move', origin.id, ...rivals.map(({ name }) => name)]),
     otherSubject: 'another list',
   }
-  if (!(await beforeAnyChange(signal, confirm(site, flags, question)))) return
+  if (!(await beforeAnyChange(signal, confirm(site, flags, question))))
+    return session.printResult({ ...result, confirm: question.code })
   for (const kind of targetKinds) await removeBackups(site, observed, rivals, kind, 'move')
+  await session.printResult({ ...result, changed: true })
   if (targets.snapshots === undefined) return
   session.printStderr('Backing up, because the warnings follow the latest backup')
   await runBackupJob(site)

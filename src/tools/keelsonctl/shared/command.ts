@@ -33,6 +33,8 @@ export interface CommandDefinition<F extends FlagSpecs> {
   readonly takesFile?: boolean
   /** Replaces the exit code 1 of errors, for a command that reports a result with that code and no message. */
   readonly errorExitCode?: number
+  /** The likely cause of a timeout, if that is not a lost quorum. */
+  readonly timeoutCause?: string
   run(invocation: Invocation<F>): Promise<void>
 }
 

@@ -100,6 +100,11 @@ export class Session implements AsyncDisposable {
     return this.#flags.usesKubernetes
   }
 
+  /** True if the flag is on the command line, and not just in the environment. */
+  isTyped(flag: keyof GlobalValues): boolean {
+    return this.#flags.typed?.has(flag) === true
+  }
+
   /** The namespace that the flags for Kubernetes select. */
   namespace(): Promise<KubeNamespace> {
     this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) => {
@@ -123,7 +128,7 @@ export class Session implements AsyncDisposable {
   /** The flags with which an advised command reaches the same cluster as the same user. It prompts for a password again. */
   connectionFlags(): string[] {
     const values = { ...this.globals, user: this.globals.user.replace(/:.*/s, '') }
-    return repeatedFlags.filter((name) => this.#flags.typed?.has(name)).map((name) => `--${name}=${values[name]}`)
+    return repeatedFlags.filter((name) => this.isTyped(name)).map((name) => `--${name}=${values[name]}`)
   }
 
   /** Undefined if the flags alone describe the cluster. */
@@ -268,7 +273,7 @@ export class Session implements AsyncDisposable {
       case 'simple':
         return this.out(...report.simple())
       case 'json':
-        return this.out(`${formatJson(report.json())}\n`)
+        return this.printResult(report.json())
       case 'fields':
         if (report.fields !== undefined) return this.out(report.fields(this.globals.hex))
         break
@@ -281,12 +286,19 @@ export class Session implements AsyncDisposable {
     this.rejectFormats(this.format)
   }
 
-  /** Writes to stdout, respecting backpressure. */
-  async out(...chunks: readonly OutputChunk[]): Promise<void> {
-    if (chunks.length === 0) return
-    const bytes = Buffer.concat(chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)))
-    const { stdout } = this.#streams
-    if (!stdout.write(bytes)) await once(stdout, 'drain')
+  /** Prints one line of JSON with `-w json`, and `text` in every other format. A command that has reported its steps needs no text. */
+  printResult(json: Json, ...text: readonly OutputChunk[]): Promise<void> {
+    return this.format === 'json' ? this.outVerbatim(`${formatJson(json)}\n`) : this.out(...text)
+  }
+
+  /** Writes to stdout. With `-w json`, stdout is reserved for JSON, so previews, prompts and steps go to stderr. */
+  out(...chunks: readonly OutputChunk[]): Promise<void> {
+    return write(this.format === 'json' ? this.#streams.stderr : this.#streams.stdout, chunks)
+  }
+
+  /** Writes to stdout in every format. For a document, such as a help text or an exported file. */
+  outVerbatim(...chunks: readonly OutputChunk[]): Promise<void> {
+    return write(this.#streams.stdout, chunks)
   }
 
   printStderr(line: string): void {
@@ -345,6 +357,13 @@ export class Session implements AsyncDisposable {
     for (const resource of this.#opened.toReversed()) resource[Symbol.dispose]()
     await this.#openNamespace?.[Symbol.asyncDispose]()
   }
+}
+
+/** Respects backpressure. */
+async function write(stream: Writable, chunks: readonly OutputChunk[]): Promise<void> {
+  if (chunks.length === 0) return
+  const bytes = Buffer.concat(chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)))
+  if (!stream.write(bytes)) await once(stream, 'drain')
 }
 
 /** Adds a deployment's CA to the flags, and its certificate unless the flags name one. Both sources may follow files. */
