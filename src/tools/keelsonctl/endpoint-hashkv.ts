@@ -17,6 +17,7 @@ export const endpointHashKv = command({
   usage: 'endpoint hashkv',
   summary: "Hashes each endpoint's keys and history, to compare members",
   flags: { ...clusterFlag, rev: integer('hash the history up to this revision; 0 for all of it') },
+  timeoutCause: 'the hash needs a longer --command-timeout, or the cluster has no quorum',
   async run({ session, flags }) {
     session.rejectFormats('protobuf')
     const client = await session.client()

@@ -1,3 +1,4 @@
+import { toError } from '../../base/error-message.ts'
 import { type Client, RequestError } from '../../client/index.ts'
 import { AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
@@ -24,7 +25,15 @@ export const endpointHealth = command({
     const client = await session.client()
     const checked: Health[] = []
     // Check concurrently and list in response order, because a dead endpoint takes its whole timeout.
-    const check = async (endpoint: string) => checked.push(await checkHealth(client, endpoint))
+    let cause: Error | undefined
+    const check = async (endpoint: string): Promise<void> => {
+      const start = performance.now()
+      const error = await findAlarms(client, endpoint).catch((failure: unknown) => {
+        cause = toError(failure)
+        return cause.message
+      })
+      checked.push({ endpoint, health: error === '', took: formatElapsed(start), error })
+    }
     await Promise.all((await resolveTargetEndpoints(session, flags.cluster)).map(check))
     if (session.format === 'simple')
       for (const each of checked.filter(({ health }) => !health)) session.printStderr(describeHealth(each))
@@ -37,27 +46,16 @@ export const endpointHealth = command({
         rows: checked.map(({ endpoint, health, took, error }) => [endpoint, String(health), took, error]),
       }),
     })
-    if (checked.some(({ health }) => !health)) throw new Failure(ExitCode.Error, 'unhealthy cluster')
+    if (checked.some(({ health }) => !health)) throw new Failure(ExitCode.Error, 'unhealthy cluster', { cause })
   },
 })
 
-async function checkHealth(client: Client, endpoint: string): Promise<Health> {
-  const start = performance.now()
-  const error = await findProblem(client, endpoint)
-  return { endpoint, health: error === '', took: formatElapsed(start), error }
-}
-
-/** Returns an endpoint's problem, or an empty string if it is healthy. */
-async function findProblem(client: Client, endpoint: string): Promise<string> {
-  try {
-    await probeLinearizableRead(client, endpoint)
-    const { alarms } = await client.maintenance.alarms({ endpoint })
-    if (alarms.length === 0) return ''
-    return `Active Alarm(s): ${alarms.map(({ alarm }) => `${AlarmTypeName[alarm]} `).join('')}`
-  } catch (error) {
-    if (error instanceof Error) return error.message
-    throw error
-  }
+/** Returns an empty string if the endpoint is healthy. Throws if it serves no linearizable read. */
+async function findAlarms(client: Client, endpoint: string): Promise<string> {
+  await probeLinearizableRead(client, endpoint)
+  const { alarms } = await client.maintenance.alarms({ endpoint })
+  if (alarms.length === 0) return ''
+  return `Active Alarm(s): ${alarms.map(({ alarm }) => `${AlarmTypeName[alarm]} `).join('')}`
 }
 
 /** Performs a linearizable read. A permission error also proves that a quorum responded. */

@@ -14,18 +14,20 @@ import {
 import type { ResponseHeader } from '../../generated/etcdserverpb/header.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
-import { escapeForTerminal, parseMemberId, quote } from '../../platform/command-line/go-text.ts'
+import { escapeForTerminal, quote } from '../../platform/command-line/go-text.ts'
 import { parseUrl } from '../../server/config/urls.ts'
 import { getFlags, isSerializable } from './get.ts'
-import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command, type Group } from './shared/command.ts'
 import { listMembers } from './shared/endpoints.ts'
 import { field, headerFields, idField } from './shared/fields.ts'
 import { type Json, omitZeroValues } from './shared/json.ts'
+import { resolveMember } from './shared/member-argument.ts'
 import { headerJson } from './shared/messages.ts'
 import type { Session } from './shared/session.ts'
 
 const { methods } = ClusterService
+const missingMember = 'member ID is not provided'
 
 interface MembersResponse {
   readonly header: ResponseHeader | undefined
@@ -93,11 +95,11 @@ The simple format shows ID, status, name, peer addresses, client addresses and w
 
 const promote = command({
   name: 'promote',
-  usage: 'member promote <memberID>',
+  usage: 'member promote <name or ID>',
   summary: 'Makes a learner a voter once it has caught up',
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
-    const id = readMemberId(args)
+    const id = await readMemberId(session, args)
     const response = await session.call(methods.memberPromote, { id })
     await printChange(session, MemberPromoteResponse, response, describeChange(id, 'promoted in', response))
   },
@@ -105,12 +107,12 @@ const promote = command({
 
 const remove = command({
   name: 'remove',
-  usage: 'member remove <memberID>',
+  usage: 'member remove <name or ID>',
   summary: 'Takes a member out of the cluster for good',
-  examples: ['member remove 8e9e05c52164694d'],
+  examples: ['member remove db2', 'member remove 8e9e05c52164694d'],
   async run({ session, args }) {
     session.rejectFormats('fields', 'table')
-    const id = readMemberId(args)
+    const id = await readMemberId(session, args)
     const response = await session.call(methods.memberRemove, { id })
     await printChange(session, MemberRemoveResponse, response, describeChange(id, 'removed from', response))
   },
@@ -118,12 +120,14 @@ const remove = command({
 
 const update = command({
   name: 'update',
-  usage: 'member update <memberID> [options]',
+  usage: 'member update <name or ID> [options]',
   summary: 'Changes the peer URLs of a member',
   flags: { 'peer-urls': text('comma-separated new peer URLs of the member') },
   async run({ session, flags, args }) {
     session.rejectFormats('fields', 'table')
-    const request = { id: readMemberId(args), peerUrls: readPeerUrls(flags['peer-urls']) }
+    const given = singleArgument(args, missingMember)
+    const peerUrls = readPeerUrls(flags['peer-urls'])
+    const request = { id: await resolveMember(session, given), peerUrls }
     const response = await session.call(methods.memberUpdate, request)
     await printChange(session, MemberUpdateResponse, response, describeChange(request.id, 'updated in', response))
   },
@@ -135,13 +139,8 @@ export const member: Group = {
   commands: [add, list, promote, remove, update],
 }
 
-function readMemberId(args: readonly string[]): bigint {
-  const given = singleArgument(args, 'member ID is not provided')
-  return parseArgument(
-    given,
-    parseMemberId,
-    (reason) => `bad member ID arg (${reason}), expecting ID in Hex\n${memberIdRemedy}`,
-  )
+function readMemberId(session: Session, args: readonly string[]): Promise<bigint> {
+  return resolveMember(session, singleArgument(args, missingMember))
 }
 
 function readPeerUrls(given: string): string[] {

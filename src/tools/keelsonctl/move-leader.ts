@@ -1,23 +1,24 @@
 import { hexId } from '../../base/bytes.ts'
 import type { Client } from '../../client/index.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
-import { parseMemberId } from '../../platform/command-line/go-text.ts'
-import { memberIdRemedy, parseArgument, singleArgument } from './shared/arguments.ts'
+import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
+import { resolveMember } from './shared/member-argument.ts'
 
 export const moveLeader = command({
   name: 'move-leader',
-  usage: 'move-leader <transferee-member-id>',
+  usage: 'move-leader <name or ID>',
   summary: 'Makes another voter the leader',
-  examples: ['move-leader 8e9e05c52164694d'],
+  examples: ['move-leader db2', 'move-leader 8e9e05c52164694d'],
   description: 'Transfers leadership to another member. The leader must be among --endpoints.',
   async run({ session, args }) {
     const given = singleArgument(args, 'move-leader command needs 1 argument')
-    const target = parseArgument(given, parseMemberId, (reason) => `${reason}\n${memberIdRemedy}`)
+    const target = await resolveMember(session, given)
     const client = await session.client()
     const leader = await findLeader(client, await session.endpoints())
     await client.maintenance.moveLeader(target, { endpoint: leader.endpoint })
-    await session.out(`Leadership transferred from ${hexId(leader.id)} to ${hexId(target)}\n`)
+    // etcdctl prints the response, which is empty.
+    await session.printResult({}, `Leadership transferred from ${hexId(leader.id)} to ${hexId(target)}\n`)
   },
 })
 

@@ -34,6 +34,8 @@ function inAllForms(...args: readonly string[]): Step[] {
   return forms.map((form) => ({ args: [...args, '-w', form] }))
 }
 
+const takesNames = { of: 'error', why: 'a word that is not hex may be the name of a member' } as const
+
 const drawnOrder = {
   of: 'output',
   why: 'members stand in the order of their ids, which have the time in them',
@@ -168,8 +170,9 @@ const cluster: readonly Step[] = [
   ...forms.map((form) => ({ args: ['alarm', 'list', '-w', form] })),
   ...forms.slice(0, 4).map((form) => ({ args: ['alarm', 'disarm', '-w', form] })),
   { args: ['alarm', 'list', 'x'] },
-  { args: ['move-leader', 'zz'] },
+  { args: ['move-leader', 'zz'], apart: takesNames },
   { args: ['move-leader', '{member}'] },
+  { args: ['move-leader', '{member}', '-w', 'json'] },
   { args: ['move-leader', '77'] },
   { args: ['move-leader'] },
   { args: ['defrag'] },
@@ -191,7 +194,7 @@ const cluster: readonly Step[] = [
   { args: ['member', 'update', '{new}', '--peer-urls=http://127.0.0.1:6'] },
   { args: ['member', 'remove', '{new}'] },
   { args: ['member', 'remove', '77'] },
-  { args: ['member', 'remove', 'zz'] },
+  { args: ['member', 'remove', 'zz'], apart: takesNames },
   {
     args: ['member', 'add', 'm2', '--peer-urls=ftp://127.0.0.1:4'],
     apart: { of: 'error', why: 'the URL is named otherwise' },

@@ -395,7 +395,9 @@ test('keelsonctl: a dead endpoint is skipped if another works, and reported if i
   assert.equal(ran.status, 1)
   assert.equal(
     ran.stderr,
-    `Error: context deadline exceeded\n  cannot connect to ${dead} within 1000 ms: connection refused\n`,
+    `Error: context deadline exceeded\n  cannot connect to ${dead} within 1000 ms: connection refused\n` +
+      'Likely cause: the member is down, or its address or the TLS flags are wrong.\n' +
+      `To check the cluster once a member is reachable, run: keelsonctl doctor --endpoints=${dead}\n`,
   )
   const both = ['--endpoints', `${dead},${shared.endpoint}`, '--dial-timeout=3s']
   const health = await keelsonctl([...both, 'endpoint', 'health'], { env: noTimeoutEnv })

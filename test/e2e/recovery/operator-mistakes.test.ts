@@ -139,7 +139,7 @@ test('--force-new-cluster does not take the word of an outdated peer that the me
   assert.match(forced.transcript(), /keep this data directory/)
 })
 
-test('the wrong port, a name instead of an ID and an outdated --initial-cluster each get a remedy', {
+test('the wrong port, an unknown name and an outdated --initial-cluster each get a remedy', {
   skip: fullFormOnly,
 }, async () => {
   await using cluster = await startCluster({ members: 1 })
@@ -152,7 +152,7 @@ test('the wrong port, a name instead of an ID and an outdated --initial-cluster 
 
   for (const name of ['first', 'db1']) {
     const { stderr } = await runKeelsonctl([`--endpoints=${member.endpoint}`, 'member', 'remove', name])
-    assert.match(stderr, /^Error: .*\nUse the member's ID, not its name/)
+    assert.match(stderr, /^Error: .*\n'keelsonctl member list' shows each member's ID and name/)
   }
 
   await eventually('the peer port is recognized', async () => {

@@ -18,10 +18,6 @@ export function parseArgument<T>(given: string, parse: (text: string) => T, desc
   }
 }
 
-/** For a member ID that is malformed or unknown. A name such as `db1` is valid hex, so only the cluster can reject it. */
-export const memberIdRemedy =
-  "Use the member's ID, not its name: 'keelsonctl member list' shows it in the first column."
-
 export function checkFlagRange(flag: string, value: number, min: number, max: number): number {
   if (value < min || value > max) throw badArguments(`--${flag} is ${value}: expected a number from ${min} to ${max}`)
   return value

@@ -15,7 +15,6 @@ import {
 import { escapeLines } from '../../../platform/command-line/go-text.ts'
 import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { adviseOnPermissions } from '../../../platform/io/permission-advice.ts'
-import { memberIdRemedy } from './arguments.ts'
 import type { Command, Group } from './command.ts'
 import { adviseOnMissingLogin } from './deployment.ts'
 import {
@@ -26,7 +25,9 @@ import {
   globalFlags,
   kubernetesFlags,
 } from './global-flags.ts'
+import { memberListAdvice } from './member-argument.ts'
 import { Session, type Streams } from './session.ts'
+import { adviseOnTimeout } from './timeout-advice.ts'
 
 export interface Section {
   readonly title: string
@@ -54,7 +55,7 @@ export async function runProgram(
 ): Promise<number> {
   let found: Command | undefined
   let debug = false
-  let qualify = (message: string): string => message
+  let started: Session | undefined
   try {
     const resolved = findCommand(program, words)
     if (resolved.kind === 'help') {
@@ -80,12 +81,12 @@ export async function runProgram(
     checkTlsFlags(globals, parsed.given)
     const flags = { globals, given: parsed.given, typed: commandLine.given, usesKubernetes, programName: program.name }
     await using session = new Session(flags, environment, streams)
-    qualify = (message) => session.qualify(message)
+    started = session
     const { values, args, dashAt, given } = parsed
     await found.run({ program, session, flags: values as never, args, dashAt, given })
     return 0
   } catch (error) {
-    return reportFailure(program, found, error, { debug, environment, stderr: streams.stderr, qualify })
+    return reportFailure(program, found, error, { debug, environment, stderr: streams.stderr, session: started })
   }
 }
 
@@ -93,7 +94,8 @@ interface FailureOutput {
   readonly debug: boolean
   readonly environment: NodeJS.ProcessEnv
   readonly stderr: Streams['stderr']
-  readonly qualify: Session['qualify']
+  /** Undefined if the command line was rejected. */
+  readonly session: Session | undefined
 }
 
 /** Prints the error and returns the exit code. */
@@ -101,18 +103,21 @@ function reportFailure(
   program: Program,
   found: Command | undefined,
   error: unknown,
-  { debug, environment, stderr, qualify }: FailureOutput,
+  { debug, environment, stderr, session }: FailureOutput,
 ): number {
   const failure =
     error instanceof Failure ? error : new Failure(getExitCode(error), formatErrorMessage(error), { cause: error })
+  const qualify = (message: string): string => session?.qualify(message) ?? message
   const show = (text: string): string => escapeLines(redactText(text))
   if (failure.message !== '') stderr.write(`Error: ${show(qualify(failure.message))}\n`)
   const advice = adviseOnPermissions(error) ?? adviseOnMissingLogin(error, environment)
   if (advice !== undefined) stderr.write(`${escapeLines(advice)}\n`)
   if (error instanceof RequestError && unknownMemberReasons.includes(error.reason))
-    stderr.write(`${qualify(memberIdRemedy)}\n`)
+    stderr.write(`${qualify(memberListAdvice)}\n`)
   const reason = findConnectionError(error)
   if (reason !== undefined) stderr.write(`  ${show(reason)}\n`)
+  const timeoutAdvice = found && session && adviseOnTimeout(error, found, session)
+  if (timeoutAdvice !== undefined) stderr.write(`${show(qualify(timeoutAdvice))}\n`)
   if (failure instanceof UsageFailure && found !== undefined) stderr.write(commandUsage(program, found))
   if (debug) for (const cause of listCauses(error)) stderr.write(`  because: ${show(cause)}\n`)
   const isGeneralError = failure.code === ExitCode.Error && failure.message !== ''
