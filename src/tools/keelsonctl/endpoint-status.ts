@@ -1,6 +1,8 @@
 import { hexId } from '../../base/bytes.ts'
+import { hasReason } from '../../base/errors.ts'
 import { formatByteSize, roundToEven } from '../../base/format-size.ts'
-import type { StatusResponse } from '../../client/index.ts'
+import { DialError, isTransient } from '../../client/errors.ts'
+import type { Client, StatusResponse } from '../../client/index.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { command } from './shared/command.ts'
@@ -9,6 +11,8 @@ import { field, headerFields } from './shared/fields.ts'
 import { type Json, omitZeroValues } from './shared/json.ts'
 import { headerJson } from './shared/messages.ts'
 import { fetchRegionSummary, type RegionSummary } from './shared/regions.ts'
+import { logInForRescue } from './shared/rescue-login.ts'
+import type { Session } from './shared/session.ts'
 
 interface EndpointStatus {
   readonly endpoint: string
@@ -51,15 +55,13 @@ In a multi-region cluster, all formats add the region, its speaker (the region l
     session.rejectFormats('protobuf')
     const client = await session.client()
     const found: EndpointStatus[] = []
-    let failed = false
+    let cause: Error | undefined
     for (const endpoint of await resolveTargetEndpoints(session, flags.cluster)) {
       try {
-        const status = await client.maintenance.status({ endpoint })
-        const region = await fetchRegionSummary(client, endpoint, status.header?.memberId ?? 0n)
-        found.push({ endpoint, status, region })
+        found.push(await fetchStatusWithAnyLogin(session, client, endpoint))
       } catch (error) {
         if (!(error instanceof Error)) throw error
-        failed = true
+        cause = error
         session.printStderr(`Failed to get the status of endpoint ${endpoint} (${error.message})`)
       }
     }
@@ -69,9 +71,30 @@ In a multi-region cluster, all formats add the region, its speaker (the region l
       fields: (hex) => found.map((each) => statusFields(each, hex)).join(''),
       table: () => withRegions(statusTable(found), found),
     })
-    if (failed) throw new Failure(ExitCode.Error, '')
+    if (cause !== undefined) throw new Failure(ExitCode.Error, '', { cause })
   },
 })
+
+/** The status needs no quorum, but the ordinary login before it does. */
+async function fetchStatusWithAnyLogin(session: Session, client: Client, endpoint: string): Promise<EndpointStatus> {
+  try {
+    return await fetchStatus(client, { endpoint })
+  } catch (error) {
+    if (!(error instanceof Error) || !isTransient(error) || error.cause instanceof DialError) throw error
+    const token = await logInForRescue(session, client, { endpoint }).catch((rejection: unknown) => {
+      if (!hasReason(rejection, 'PermissionDenied')) throw rejection
+      throw new Error(`${error.message}: without a quorum, only a user with the root role can log in`, { cause: error })
+    })
+    if (token === undefined) throw error
+    return fetchStatus(client, { endpoint, token })
+  }
+}
+
+async function fetchStatus(client: Client, options: { endpoint: string; token?: string }): Promise<EndpointStatus> {
+  const status = await client.maintenance.status(options)
+  const region = await fetchRegionSummary(client, options, status.header?.memberId ?? 0n)
+  return { endpoint: options.endpoint, status, region }
+}
 
 /** etcdctl's columns, plus a fast path column if any member has it enabled. */
 function statusTable(found: readonly EndpointStatus[]): { headers: string[]; rows: string[][] } {

@@ -9,10 +9,10 @@ import { Code, hasReason } from '../../base/errors.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
 import { codeOf, DialError, isTransient } from '../../client/errors.ts'
 import { Client } from '../../client/index.ts'
-import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { MaintenanceService, type StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import { realClock, sleep } from '../../platform/io/clock.ts'
 import { httpGet } from './shared/member-http.ts'
+import { logInForRescue } from './shared/rescue-login.ts'
 import type { Session } from './shared/session.ts'
 
 /** Long enough for an election. A longer `--command-timeout` is meant for the transfer, and must not delay a rescue. */
@@ -132,7 +132,7 @@ async function findNewest(
   signal: AbortSignal,
 ): Promise<CheckedCandidate> {
   const connected = checked.filter(({ failure }) => !(failure?.cause instanceof DialError))
-  const logins = await Promise.allSettled(connected.map((each) => logInForRescue(each, session, signal)))
+  const logins = await Promise.allSettled(connected.map((each) => addRescueToken(each, session, signal)))
   // A member that is far behind may not know the password.
   const reachable = logins.flatMap((login) => (login.status === 'fulfilled' ? [login.value] : []))
   const [first] = reachable
@@ -147,24 +147,14 @@ async function findNewest(
   return newest?.candidate ?? first
 }
 
-/** etcd and release 0.8 treat the request as an ordinary login. Without a token, the snapshot's call tries the client's own login. */
-async function logInForRescue(
+/** Without a token, the snapshot's call tries the client's own login. */
+async function addRescueToken(
   candidate: CheckedCandidate,
   session: Session,
   signal: AbortSignal,
 ): Promise<CheckedCandidate> {
-  const { credentials } = await session.clientOptions()
-  if (credentials === undefined || !isTransient(candidate.failure)) return candidate
-  const request = { name: credentials.user, password: credentials.password, forRescue: true }
-  // The member first tries to catch up for an election timeout, which is five seconds between regions.
-  const options = { timeoutMs: Math.max(session.globals['command-timeout'], confirmMsMax), signal }
-  return candidate.client.call(AuthService.methods.authenticate, request, options).then(
-    ({ token }) => ({ ...candidate, token }),
-    (error: unknown) => {
-      if (isTransient(error) || hasReason(error, 'AuthNotEnabled')) return candidate
-      throw error
-    },
-  )
+  if (!isTransient(candidate.failure)) return candidate
+  return { ...candidate, token: await logInForRescue(session, candidate.client, { signal }) }
 }
 
 export function readStatus(

@@ -1,7 +1,7 @@
 /** Region status as shown by commands. */
 import { hexId } from '../../../base/bytes.ts'
 import { codeOf } from '../../../client/errors.ts'
-import type { Client } from '../../../client/index.ts'
+import type { CallOptions, Client } from '../../../client/index.ts'
 import { type Region, type RegionMember, RegionsService } from '../../../generated/keelson/region_admin.ts'
 
 export interface RegionSummary {
@@ -27,10 +27,10 @@ export function getRegionLag(region: Region, all: readonly Region[]): number {
 /** Returns the status of the region of the member at `endpoint`, or undefined if it reports none. */
 export async function fetchRegionSummary(
   client: Client,
-  endpoint: string,
+  options: Pick<CallOptions, 'token'> & { endpoint: string },
   memberId: bigint,
 ): Promise<RegionSummary | undefined> {
-  const regions = (await fetchRegions(client, { endpoint })) ?? []
+  const regions = (await fetchRegions(client, options)) ?? []
   const own = regions.find(({ members }) => members.some(({ id }) => id === memberId))
   return own && { name: own.name, speaker: getRegionLeaderName(own), lag: getRegionLag(own, regions) }
 }
@@ -38,7 +38,7 @@ export async function fetchRegionSummary(
 /** Returns undefined if the member reports no regions. */
 export async function fetchRegions(
   client: Client,
-  options: { endpoint: string; timeoutMs?: number },
+  options: Pick<CallOptions, 'token' | 'timeoutMs'> & { endpoint: string },
 ): Promise<readonly Region[] | undefined> {
   try {
     const { regions } = await client.call(RegionsService.methods.regionList, {}, options)
