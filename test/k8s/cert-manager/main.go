@@ -6,6 +6,7 @@ import (
 	"context"
 	"flag"
 	"log"
+	"os"
 	"time"
 
 	"github.com/cert-manager/cert-manager/internal/webhook"
@@ -28,12 +29,15 @@ import (
 	runtimelog "sigs.k8s.io/controller-runtime/pkg/log"
 )
 
+// The libraries define --kubeconfig in the default set.
+var flags = flag.NewFlagSet("cert-manager", flag.ExitOnError)
+
 var (
-	kubeconfig = flag.String("kubeconfig", "", "the cluster's kubeconfig file")
-	port       = flag.Int("secure-port", 0, "the webhook's port")
-	certFile   = flag.String("tls-cert-file", "", "the webhook's certificate")
-	keyFile    = flag.String("tls-private-key-file", "", "the webhook's key")
-	ownerRef   = flag.Bool("enable-certificate-owner-ref", false, "make each Certificate the owner of its Secret")
+	kubeconfig = flags.String("kubeconfig", "", "the cluster's kubeconfig file")
+	port       = flags.Int("secure-port", 0, "the webhook's port")
+	certFile   = flags.String("tls-cert-file", "", "the webhook's certificate")
+	keyFile    = flags.String("tls-private-key-file", "", "the webhook's key")
+	ownerRef   = flags.Bool("enable-certificate-owner-ref", false, "make each Certificate the owner of its Secret")
 )
 
 func must[T any](value T, err error) T {
@@ -71,7 +75,7 @@ func startControllers(ctx context.Context) {
 }
 
 func main() {
-	flag.Parse()
+	_ = flags.Parse(os.Args[1:]) // exits on an error
 	runtimelog.SetLogger(logs.Log)
 	ctx := logs.NewContext(context.Background(), logs.Log)
 	startControllers(ctx)
