@@ -1,4 +1,4 @@
-/** The fast path with two or three voters, where the leader offers entries to the follower that proposed them. */
+/** Early commit, message by message. `hops.test.ts` has its latencies. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MemberId } from '../../src/consensus/raft/entry.ts'
@@ -9,13 +9,12 @@ import { whileBroken } from '../support/raft/broken-rules.ts'
 import { among, appendsIf, FastGroup, type Filter, fastOptions, noAppends, ofType } from './fast-group.ts'
 import { entriesOf, type MemberOptions, TestMember } from './test-member.ts'
 
-const fastPath = { ...fastOptions, supportsOffers: () => true }
 const offers = ofType('MsgFastOffer')
 /** The two hops of a write. The leader receives no acknowledgement. */
 const twoHops = ofType('MsgProp', 'MsgApp', 'MsgFastOffer')
 
 function groupOf(size: number, options: MemberOptions = {}): FastGroup {
-  return new FastGroup(size, { fastPath, ...options })
+  return new FastGroup(size, { fastPath: undefined, earlyCommit: true, ...options })
 }
 
 /** Proposes at `id`, and returns the number of hops until `id` has applied the write. */
@@ -28,47 +27,49 @@ function countHops(group: FastGroup, id: MemberId, ...filters: Filter[]): number
   return hops
 }
 
-for (const [voters, hops] of [
-  [2, 2],
-  [3, 2],
-  [4, 3],
-  [5, 3],
+for (const [voters, earlyCommit, hops, reason] of [
+  [3, true, 2, 'earlyCommit'],
+  [3, false, 3, undefined],
+  [5, true, 3, undefined],
 ] as const) {
-  test(`with ${voters} voters, a write takes ${hops} hops at a follower and 2 at the leader`, () => {
-    const group = groupOf(voters)
-    assert.deepEqual([countHops(group, 2n), countHops(group, 1n)], [hops, 2])
+  test(`${voters} voters ${earlyCommit ? 'with' : 'without'} early commit use ${reason ? 'no ' : ''}slots for the fast path`, () => {
+    const group = groupOf(voters, { fastPath: fastOptions, earlyCommit })
+    assert.deepEqual([countHops(group, 2n), group.status(1n).reason, group.status(2n).reason], [hops, reason, reason])
+    assert.equal(group.status(2n).counters.votes.cast, reason ? 0 : 1)
   })
 }
 
-for (const [voters, hops, reason] of [
-  [2, 2, undefined],
-  [3, 2, undefined],
-  [4, 4, 'noSlots'],
-  [5, 4, 'noSlots'],
-] as const) {
-  test(`with ${voters} voters and entries of at most one byte in slots, a write takes ${hops} hops at a follower`, () => {
-    const group = groupOf(voters, { fastPath: { ...fastPath, maxEntryBytes: 1 } })
-    assert.deepEqual([countHops(group, 2n), group.status(1n).reason], [hops, reason])
-    assert.equal(group.status(2n).counters.votes.cast, 0)
-  })
-}
+test('a write that is too large for a slot takes three hops with early commit', () => {
+  const group = groupOf(5, { fastPath: { ...fastOptions, maxEntryBytes: 1 } })
+  assert.deepEqual([countHops(group, 2n), group.status(1n).reason], [3, 'noSlots'])
+})
 
-test('only the proposer receives an offer, which replaces its commit notice, and no slot is used', () => {
-  const group = groupOf(3).propose(2n, 'v')
+function sentByLeader(group: FastGroup): string[] {
   const sent: string[] = []
   for (let hop = group.take(); hop.length > 0; hop = group.arrive(hop).take()) {
     sent.push(...hop.filter(({ from }) => from === 1n).map(({ type, to }) => `${type} ${to}`))
   }
-  assert.deepEqual(sent, ['MsgApp 2', 'MsgApp 3', 'MsgFastOffer 2', 'MsgApp 3'])
-  assert.deepEqual(group.applied(3n), ['v'])
-  const { commits, proposals, votes } = group.status(2n).counters
-  assert.deepEqual([commits, proposals.fast, votes.cast], [1, 1, 0])
+  return sent
+}
+
+for (const writer of [1n, 2n]) {
+  test(`both followers receive an offer in place of the commit notice for a write at member ${writer}`, () => {
+    const group = groupOf(3).propose(writer, 'v')
+    assert.deepEqual(sentByLeader(group), ['MsgApp 2', 'MsgApp 3', 'MsgFastOffer 2', 'MsgFastOffer 3'])
+    assert.deepEqual(group.member(3n).node.earlyCommitStatus(), { inUse: true, commits: 1, directReads: 0 })
+    assert.equal(group.status(3n).counters.commits, 0)
+  })
+}
+
+test("with five voters, the leader's own writes are neither offered nor acknowledged to a listener", () => {
+  const group = groupOf(5).propose(2n, 'u').deliver().propose(1n, 'v')
+  const sent = group.take()
+  assert.deepEqual(new Set(sent.map(({ type, listeners }) => `${type} ${listeners}`)), new Set(['MsgApp ']))
 })
 
-test("the leader's own writes are not offered", () => {
-  const group = groupOf(3).propose(1n, 'v')
-  assert.deepEqual(group.take(offers), [])
-  assert.equal(group.member(1n).node.earlyCommitIndex, 0)
+test('a counted offer has no index, on which release 0.8 would commit', () => {
+  const [offer] = groupOf(5).propose(2n, 'v').deliver(ofType('MsgProp')).take(offers)
+  assert.deepEqual([offer?.to, offer?.index, offer?.stored], [2n, 0, 2])
 })
 
 test('an offer may overtake its append', () => {
@@ -89,13 +90,17 @@ test('a write takes two hops while a member is down, also under a new leader', (
   assert.equal(countHops(group, 3n, up), 2)
 })
 
-test('a learner and a group with a member that lacks the flag use the classic path', () => {
-  assert.equal(countHops(groupOf(3, { learners: [4n] }), 4n), 4)
-  const mixed = groupOf(3).restart(3n, { fastPath: undefined }).beat(1n).beat(1n)
-  assert.deepEqual([countHops(mixed, 2n), countHops(mixed, 3n), mixed.status(1n).lacking], [4, 4, [3n]])
+test("with three voters the leader's setting decides, and with five the listener's and enough voters' too", () => {
+  const without = (size: number, ...ids: MemberId[]): number => {
+    const group = groupOf(size)
+    for (const id of ids) group.restart(id, { earlyCommit: false })
+    return countHops(group.elect(1n, [2n, 3n]).deliver().beat(1n), 2n)
+  }
+  assert.deepEqual([without(3, 1n), without(3, 2n), without(3, 3n)], [4, 2, 2])
+  assert.deepEqual([without(5, 1n), without(5, 2n), without(5, 3n, 4n), without(5, 3n, 4n, 5n)], [4, 4, 3, 4])
 })
 
-test('a group switches between offers and slots as it grows and shrinks', () => {
+test('a group switches between the two kinds of offers as it grows and shrinks', () => {
   const group = groupOf(3, { learners: [4n, 5n] })
   const hops = [countHops(group, 2n)]
   for (const [type, id] of [
@@ -110,25 +115,13 @@ test('a group switches between offers and slots as it grows and shrinks', () => 
   assert.deepEqual(hops, [2, 3, 3, 3, 2, 2])
 })
 
-test('three voters use slots while a member may not understand offers', () => {
-  let isSupported = false
-  const group = groupOf(3, { fastPath: { ...fastPath, supportsOffers: () => isSupported } })
-  const hops = [false, true, false].map((supported) => {
-    isSupported = supported
-    return countHops(group.beat(1n), 2n)
-  })
-  assert.deepEqual(hops, [3, 2, 3])
-})
-
-test('a leader that uses offers appends the proposal of a follower that still uses slots as an ordinary entry', () => {
-  const group = groupOf(3).restart(2n, { fastPath: fastOptions }).beat(1n).propose(2n, 'v').deliver()
-  assert.deepEqual(group.applied(2n), ['v'])
-  assert.equal(group.member(1n).applied.at(-1)?.mark, undefined)
+test('a write takes three hops in a joint configuration', () => {
+  assert.equal(countHops(groupOf(5).change('removeNode', 4n, 5n).deliver(), 2n), 3)
 })
 
 for (const reader of [1n, 3n]) {
-  test(`a read at member ${reader} waits until the leader has committed a write that a follower applied early`, () => {
-    const group = groupOf(3).propose(2n, 'v').deliver(twoHops)
+  test(`a read at member ${reader} waits for a write that another follower applied early`, () => {
+    const group = groupOf(3).propose(2n, 'v').deliver(twoHops, among(1n, 2n))
     assert.deepEqual([group.applied(1n), group.applied(2n)], [[], ['v']])
     group.member(reader).node.readIndex('r')
     group.deliver(ofType('MsgReadIndex', 'MsgHeartbeat', 'MsgHeartbeatResp', 'MsgReadIndexResp'))
@@ -136,6 +129,35 @@ for (const reader of [1n, 3n]) {
     assert.deepEqual(group.deliver().member(reader).reads, [{ index: 2, context: 'r' }])
   })
 }
+
+test('a read waits for a write that a follower applied early, also after a restart has lowered its commit index', () => {
+  const history = () => {
+    const group = groupOf(3).propose(2n, 'v').deliver(twoHops, among(1n, 2n)).drop()
+    const { disk } = group.member(2n)
+    disk.write({ entries: [], hardState: { ...disk.contents().hardState, commit: 1 } })
+    group.restart(2n).member(1n).node.readIndex('r')
+    return group.deliver(ofType('MsgHeartbeat', 'MsgHeartbeatResp')).member(1n).reads
+  }
+  assert.deepEqual(history(), [])
+  assert.deepEqual(whileBroken('report-commit-index', history), [{ index: 1, context: 'r' }])
+})
+
+test('a follower of a deposed leader serves no read', () => {
+  const history = () => {
+    const group = groupOf(5)
+      .elect(3n, [4n, 5n])
+      .propose(3n, 'v')
+      .deliver(among(3n, 4n, 5n))
+      .drop()
+    group.member(2n).node.readIndex('r')
+    return group.deliver(among(1n, 2n)).deliver(ofType('MsgReadIndex', 'MsgReadIndexResp'), among(2n, 4n)).member(2n)
+      .reads
+  }
+  assert.deepEqual(history(), [])
+  for (const rule of ['direct-read-unconfirmed', 'direct-read-any-term'] as const) {
+    assert.deepEqual(whileBroken(rule, history), [{ index: 1, context: 'r' }], rule)
+  }
+})
 
 test('a quorum check needs a heartbeat round, but does not wait for an offer to commit', () => {
   const group = groupOf(3).propose(2n, 'v').deliver(twoHops)
@@ -165,9 +187,22 @@ test('a follower does not apply its own removal before the leader has committed 
   assert.deepEqual(whileBroken('early-during-change', history), [1n])
 })
 
+function writeOnTwoOfFive(): string[] {
+  return groupOf(5).propose(2n, 'v').deliver(among(1n, 2n)).elect(3n, [4n, 5n]).lostBy(3n)
+}
+
+/** Members 3, 4 and 5 do not know that the change is committed, and elect a leader as a majority of the old voters. */
+function writeOnNewVotersOnly(): string[] {
+  const group = groupOf(5)
+    .change('removeNode', 4n, 5n)
+    .deliver(appendsIf(({ commit }) => commit < 2))
+  return group.beat(1n, among(1n, 2n)).propose(2n, 'v').deliver(among(1n, 2n)).elect(3n, [4n, 5n]).lostBy(3n)
+}
+
 /** Each history returns the lost writes. The simulation covers the other rules. */
 const histories: Partial<Record<BrokenEarlyCommitRule, () => string[]>> = {
-  'early-any-group': () => groupOf(5).propose(2n, 'v').deliver(among(1n, 2n)).elect(3n, [4n, 5n]).lostBy(3n),
+  'early-any-group': writeOnTwoOfFive,
+  'copies-minority': writeOnTwoOfFive,
 
   'early-learner': () =>
     groupOf(3, { learners: [4n] })
@@ -176,13 +211,8 @@ const histories: Partial<Record<BrokenEarlyCommitRule, () => string[]>> = {
       .elect(2n, [3n])
       .lostBy(2n),
 
-  'early-joint': () => {
-    // Members 3, 4 and 5 do not know that the change is committed, and elect a leader as a majority of the old voters.
-    const group = groupOf(5)
-      .change('removeNode', 4n, 5n)
-      .deliver(appendsIf(({ commit }) => commit < 2))
-    return group.beat(1n, among(1n, 2n)).propose(2n, 'v').deliver(among(1n, 2n)).elect(3n, [4n, 5n]).lostBy(3n)
-  },
+  'early-joint': writeOnNewVotersOnly,
+  'copies-joint': writeOnNewVotersOnly,
 }
 
 for (const [rule, history] of Object.entries(histories)) {
@@ -193,7 +223,7 @@ for (const [rule, history] of Object.entries(histories)) {
 }
 
 test('a follower ignores an offer from another term, and one for entries that it has not verified', () => {
-  const follower = new TestMember({ id: 2n, fastPath, terms: [1, 2], hardState: { term: 3 } })
+  const follower = new TestMember({ id: 2n, earlyCommit: true, terms: [1, 2], hardState: { term: 3 } })
   for (const term of [2, 3, 4]) follower.receive({ type: 'MsgFastOffer', from: 1n, term, index: 2 })
   assert.deepEqual([follower.status.term, follower.status.commit], [3, 0])
 })

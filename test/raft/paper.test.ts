@@ -78,6 +78,8 @@ function message(fields: Pick<Message, 'type' | 'from'>): Message {
     index: 0,
     entries: [],
     commit: 0,
+    stored: 0,
+    listeners: [],
     snapshot: undefined,
     reject: false,
     rejectHint: 0,

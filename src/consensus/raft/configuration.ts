@@ -31,6 +31,8 @@ export class Configuration {
   readonly electorate: readonly MemberId[]
   /** Everyone who receives the log, in ascending order. */
   readonly members: readonly MemberId[]
+  /** The members that do not vote. */
+  readonly learners: readonly MemberId[]
   /** If true, the leader ends this joint configuration once it is applied. */
   readonly autoLeave: boolean
   readonly #roles: Roles
@@ -41,6 +43,7 @@ export class Configuration {
     this.voters = voterSets({ voters: this.#withRole('voter'), votersOutgoing: this.formerVoters })
     this.electorate = ascending(new Set(this.voters.flat()))
     this.members = ascending(new Set([...roles.keys(), ...formerVoters]))
+    this.learners = this.members.filter((id) => !this.isVoter(id))
     this.autoLeave = autoLeave && this.isJoint
   }
 

@@ -5,13 +5,15 @@
  *
  *   follower.ts     accepts a leader's entries and snapshots       voter.ts        responds to candidates
  *   campaign.ts     tries to become leader                         leadership.ts   leads for one term
- *   fast/           the fast path, reached through `Core.fast`
+ *   early/          early commit and a follower's own reads        fast/           the fast path, reached through `Core.fast`
  *
  * The core performs no I/O. Each input changes this state and queues messages; see `send`.
  */
 import { assert } from '../../base/assert.ts'
 import type { Poll } from './campaign.ts'
 import { Configuration } from './configuration.ts'
+import { DirectReads } from './early/direct-reads.ts'
+import { OfferReceiver } from './early/offer-receiver.ts'
 import { ElectionTimer } from './election-timer.ts'
 import { type Index, type MemberId, noMember, type Term } from './entry.ts'
 import { FastPath } from './fast/fast-path.ts'
@@ -44,6 +46,8 @@ export class Core {
   readonly settings: Settings
   readonly log: Log
   readonly fast: FastPath
+  readonly offerReceiver: OfferReceiver = new OfferReceiver(this)
+  readonly directReads: DirectReads = new DirectReads(this)
   readonly timer: ElectionTimer
   readonly readOldEntries: ReadOldEntries | undefined
   readonly findOldConflict: RaftConfig['findOldConflict']
@@ -147,6 +151,8 @@ export class Core {
     if (state.role !== 'preCandidate') {
       this.timer.restart()
       this.fast.reset()
+      this.offerReceiver.reset()
+      this.directReads.reset()
     }
     if (this.leader !== noMember) this.timer.onLeaderSeen()
     const name = state.role === 'preCandidate' ? 'pre-candidate' : state.role

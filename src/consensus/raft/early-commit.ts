@@ -1,23 +1,20 @@
 /**
- * Early commit. With two or three voters, the leader and any one follower form a majority. A follower that has stored an
- * entry of the leader's term, and knows that the leader has stored it, therefore knows that the entry is committed, one
- * round trip before the leader could report the commit. An *offer* is the leader's notification that it has stored the
- * entry.
+ * Early commit: a follower commits an entry of the current term once it knows that a majority, including the leader, has
+ * stored it. That is up to one round trip before the leader could report the commit. An *offer* is the leader's
+ * notification that it has stored the entry.
  *
  * Invariants:
  * 1. The leader offers an entry only after its own write is durable.
  * 2. The follower commits an offered entry only if its own write is durable, and only in the term of the offer.
- * 3. A client may see a write before the leader knows that it is committed. The leader therefore responds to a read only
- *    after it has committed everything that it had offered when the read arrived. Those entries were sent before the
- *    read's heartbeats, so the wait is short.
+ * 3. A client may see a write before the leader knows that it is committed. A read therefore covers everything that the
+ *    leader had offered when the read arrived.
  * 4. Nothing is offered until the first entry of the leader's term and the latest config change are applied. The
  *    majority is thus computed from the current voters, and no follower applies a change that the leader does not know
  *    to be committed. A follower that applied its own removal would exit while the leader still needed its response.
  *
- * This file has the leader's rules. Offers travel in two ways: see `fast/offers.ts` for members, and
+ * This file has the leader's rules that members and regions share. See `early/README.md` for members, and
  * `server/regions/tiers/decisive-appends.ts` for regions.
  */
-import { takeWhile } from '../../base/take-while.ts'
 import type { Index, MemberId } from './entry.ts'
 import { majoritySize, type VoterSets } from './quorum.ts'
 
@@ -39,19 +36,18 @@ export interface LeaderView {
   readonly isSettled: () => boolean
 }
 
-/** Decides which followers may receive offers, and delays reads until the offers are committed. Valid for one term. */
+/** Decides which followers may receive offers, and which index a read must wait for. Valid for one term. */
 export class EarlyCommitLeader {
   /** The highest index offered. Followers may have applied entries up to here. */
   lastIndex: Index = 0
   readonly view: LeaderView
-  readonly #heldResponses: { readonly index: Index; readonly respond: (index: Index) => void }[] = []
 
   constructor(view: LeaderView) {
     this.view = view
   }
 
-  mayOffer(leader: MemberId, follower: MemberId): boolean {
-    return this.view.isSettled() && this.areMajority(leader, follower)
+  isSettled(): boolean {
+    return this.view.isSettled()
   }
 
   areMajority(leader: MemberId, follower: MemberId): boolean {
@@ -65,20 +61,5 @@ export class EarlyCommitLeader {
   /** The index that a read arriving now must wait for. */
   readIndex(): Index {
     return Math.max(this.view.committed(), this.lastIndex)
-  }
-
-  /**
-   * Delays the response to a confirmed read until `index` is committed. An offered entry can still be lost, and a reader
-   * would then wait for an index that the next leader's log may not reach. If the term ends first, `respond` is never
-   * called and the reader retries.
-   */
-  holdUntilCommitted(index: Index, respond: (index: Index) => void): void {
-    this.#heldResponses.push({ index, respond })
-  }
-
-  releaseReadResponses(): void {
-    if (this.#heldResponses.length === 0) return
-    const committed = this.view.committed()
-    for (const { index, respond } of takeWhile(this.#heldResponses, (held) => held.index <= committed)) respond(index)
   }
 }

@@ -41,6 +41,7 @@ function respondToAppend(core: Core, append: Message): void {
   const { from, logTerm, index } = append
   const shared = acceptAppend(core, append)
   if (shared !== undefined) {
+    if (core.settings.earlyCommit) for (const listener of append.listeners) core.acknowledge(listener, shared)
     core.acknowledge(from, shared)
     return
   }
@@ -58,6 +59,8 @@ function respondToHeartbeat(core: Core, { from, commit, context }: Message): voi
   core.log.commitTo(committable)
   const response = draftMessage('MsgHeartbeatResp', from)
   response.context = context
+  // See `early/held-reads.ts`.
+  if (context !== '' && core.settings.earlyCommit) response.stored = core.log.durable
   core.send(response)
 }
 

@@ -7,6 +7,7 @@
 import { assert } from '../../base/assert.ts'
 import type { ConfChangeSingle } from './conf-state.ts'
 import type { Core } from './core.ts'
+import { OfferSender } from './early/offer-sender.ts'
 import { type Entry, type EntryMark, type Index, type MemberId, noData, noMember } from './entry.ts'
 import { Intake, type Proposal } from './intake.ts'
 import { draftMessage, type Message } from './message.ts'
@@ -21,6 +22,8 @@ export class Leadership {
   readonly progress: ProgressTable
   readonly intake: Intake
   readonly reads: LeaderReads
+  /** Undefined if early commit is off. */
+  readonly offers: OfferSender | undefined
 
   readonly #core: Core
   #ticks = 0
@@ -49,6 +52,7 @@ export class Leadership {
     this.progress = new ProgressTable(core.id, core.config, core.log.lastIndex, core.settings.flow)
     this.intake = new Intake(core)
     this.reads = new LeaderReads(core)
+    this.offers = core.settings.earlyCommit ? new OfferSender(core, this) : undefined
   }
 
   /** Ticks since the election. */
@@ -208,9 +212,9 @@ export class Leadership {
       // An older commit is news only to the sender, which would otherwise wait for the next heartbeat.
       if (!isNews && !(peer === member && peer.lacksCommit(log.committed))) continue
       // A follower that can derive the commit index from an offer needs no empty append.
-      feed(core, peer, core.fast.offerSender?.derivesCommit(peer.id) ? nextEntries : oneAppend)
+      feed(core, peer, this.offers?.derivesCommit(peer.id) ? nextEntries : oneAppend)
     }
-    if (member.id === core.id) core.fast.offerSender?.onStored(member.match)
+    if (member.id === core.id) this.offers?.onStored(member.match)
     else {
       feed(core, member, fullWindow)
       this.#completeTransfer(member)

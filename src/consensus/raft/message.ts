@@ -65,7 +65,7 @@ export const messageRules = {
   /** A follower's proposal to all voters, for the slots from `index`; see `fast/`. */
   MsgFastProp: request('scope', 'immediate'),
   MsgFastVote: response('scope', 'promise'),
-  /** The leader has stored its log up to `index`; see `fast/offers.ts`. */
+  /** The leader has stored its log up to `index` or `stored`; see `early/offer-sender.ts`. */
   MsgFastOffer: request('scope', 'immediate'),
   /** Raft thesis 6.4. */
   MsgReadIndex: request('none', 'immediate'),
@@ -103,7 +103,12 @@ export interface Message {
    */
   readonly index: Index
   readonly entries: readonly Entry[]
+  /** In a counted `MsgFastOffer`: the index of the leader's latest configuration change. */
   readonly commit: Index
+  /** In a counted `MsgFastOffer`, and in the response to a heartbeat for reads: how far the sender's log is durable, or 0. */
+  readonly stored: Index
+  /** `MsgApp` only: the members that are sent a copy of the acknowledgement. */
+  readonly listeners: readonly MemberId[]
   readonly snapshot: Snapshot | undefined
   readonly reject: boolean
   /**
@@ -113,7 +118,10 @@ export interface Message {
   readonly rejectHint: Index
   /** Echoed in the response to a heartbeat or a read. In `MsgVote` it marks a leadership transfer. */
   readonly context: string
-  /** In appends and heartbeats: the fast path is open. In their responses: the sender has the fast path enabled. */
+  /**
+   * In appends and heartbeats: the fast path is open. In their responses: the sender has the fast path enabled.
+   * In a read and its response: the reader confirms the leader itself; see `early/direct-reads.ts`.
+   */
   readonly fast: boolean
   /** `MsgFastVote` only. */
   readonly votes: readonly FastVote[]
@@ -128,6 +136,7 @@ export interface FastVote {
 }
 
 const noVotes: readonly FastVote[] = Object.freeze([])
+export const noListeners: readonly MemberId[] = Object.freeze([])
 
 /** A shared, frozen empty list. */
 export const noMessages: readonly Message[] = Object.freeze([])
@@ -146,6 +155,8 @@ export function draftMessage(type: MessageType, to: MemberId): MessageDraft {
     index: 0,
     entries: noEntries,
     commit: 0,
+    stored: 0,
+    listeners: noListeners,
     snapshot: undefined,
     reject: false,
     rejectHint: 0,

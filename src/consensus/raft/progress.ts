@@ -57,6 +57,10 @@ export class Progress {
     return this.#mode === 'probe'
   }
 
+  get isReplicating(): boolean {
+    return this.#mode === 'replicate'
+  }
+
   /** True if no append may be sent now. */
   get isPaused(): boolean {
     return this.#awaitsResponse || this.#mode === 'snapshot'

@@ -26,6 +26,7 @@ import type { Progress } from './progress.ts'
 import type {
   BasicStatus,
   DropReason,
+  EarlyCommitStatus,
   ProposeResult,
   RaftConfig,
   ReadState,
@@ -61,6 +62,7 @@ export class RawNode {
       return
     }
     core.fast.proposer?.tick()
+    core.directReads.tick()
     core.timer.tick()
     if (!core.promotable || !core.timer.hasExpired) return
     core.timer.rewind()
@@ -158,8 +160,11 @@ export class RawNode {
   onDurable(write: LogWrite): void {
     const { core } = this
     core.log.onDurable(write, core.term)
-    if (write.snapshot !== undefined) core.log.onApplied(write.snapshot.index)
-    core.fast.offerReceiver.tryCommit()
+    if (write.snapshot !== undefined) {
+      core.log.onApplied(write.snapshot.index)
+      core.directReads.onApplied()
+    }
+    core.offerReceiver.tryCommit()
   }
 
   /** Reports that the `committed` entries of one Ready are applied. */
@@ -169,6 +174,7 @@ export class RawNode {
     if (last === undefined) return
     core.log.onApplied(last.index, entries)
     core.leadership?.onApplied(entries)
+    core.directReads.onApplied()
   }
 
   /**
@@ -178,6 +184,7 @@ export class RawNode {
    */
   readIndex(context: string): ProposeResult {
     if (this.core.leader === noMember) return toResult('noLeader')
+    if (this.core.directReads.tryBegin(context)) return accepted
     const { id, term, settings } = this.core
     const logTerm = settings.readsConfirmLeader ? term : 0
     return toResult(receive(this.core, newMessage({ type: 'MsgReadIndex', to: noMember, from: id, logTerm, context })))
@@ -254,7 +261,7 @@ export class RawNode {
 
   /** The highest index that followers may have committed ahead of this leader, or 0; see `early-commit.ts`. */
   get earlyCommitIndex(): Index {
-    return this.core.fast.offerSender?.lastIndex ?? 0
+    return this.core.leadership?.offers?.lastIndex ?? 0
   }
 
   /** Returns an entry of the log, durable or not. Undefined if it is compacted or beyond the end. */
@@ -275,6 +282,12 @@ export class RawNode {
       role,
       leadTransferee: leadership?.transferee ?? noMember,
     }
+  }
+
+  earlyCommitStatus(): EarlyCommitStatus {
+    const { settings, config, offerReceiver, directReads } = this.core
+    const inUse = settings.earlyCommit && config.electorate.length > 1
+    return { inUse, commits: offerReceiver.commits, directReads: directReads.confirmed }
   }
 
   fastStatus(): FastStatus {

@@ -30,18 +30,17 @@ export function isQuorumCheck(context: string): boolean {
 
 export interface ConfirmedRead extends ReadRequest {
   readonly index: Index
-}
-
-interface WaitingRead extends ConfirmedRead {
-  /** The first round that can confirm this read. */
+  /** The first round that was sent after the read arrived. */
   readonly round: number
 }
 
 /** The pending reads of one leader in one term. They are discarded when it steps down. */
 export class ReadIndex {
   readonly #self: MemberId
-  #waiting: WaitingRead[] = []
+  #waiting: ConfirmedRead[] = []
   #round = 0
+  /** The last round that `requestRound` has returned. */
+  #requested = 0
   readonly #acknowledged = new Map<MemberId, number>()
   readonly #acknowledgedBy = (voter: MemberId): number => this.#acknowledged.get(voter) ?? 0
 
@@ -54,6 +53,12 @@ export class ReadIndex {
     this.#waiting.push({ from: read.from, context: read.context, index, round: this.#round + 1 })
   }
 
+  /** Asks for a round that no read needs for its confirmation. Returns its number. */
+  requestRound(): number {
+    this.#requested = this.#round + 1
+    return this.#requested
+  }
+
   /** Removes and returns the reads that are waiting for a round, so that they can be resubmitted. */
   takeWaiting(): ReadRequest[] {
     return this.#waiting.splice(0)
@@ -62,12 +67,12 @@ export class ReadIndex {
   /** True if a read is waiting for a round that has not been sent yet. */
   get wantsRound(): boolean {
     const newest = lastOf(this.#waiting)
-    return newest !== undefined && newest.round > this.#round
+    return (newest !== undefined && newest.round > this.#round) || this.#requested > this.#round
   }
 
   /** Returns the context for the next heartbeats: a new round number if reads need one, and otherwise ''. */
   startRound(): string {
-    if (this.#waiting.length === 0) return ''
+    if (this.#waiting.length === 0 && this.#requested <= this.#round) return ''
     this.#round++
     this.#acknowledged.set(this.#self, this.#round)
     return String(this.#round)

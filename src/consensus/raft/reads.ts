@@ -3,11 +3,12 @@
  *
  *   1. for the term's first commit, before which the leader does not know what earlier leaders committed
  *   2. for a heartbeat round that confirms the leadership; see `ReadIndex`
- *   3. for the commit of the entries that had been offered when it arrived; see `early-commit.ts`
+ *   3. for the commit of the entries that had been offered when it arrived; see `HeldReads`
  *
  * The reads are dropped with the leadership, and their callers retry.
  */
 import type { Core } from './core.ts'
+import { HeldReads } from './early/held-reads.ts'
 import { isPairQuorum } from './early-commit.ts'
 import type { Index, MemberId, Term } from './entry.ts'
 import { type Message, newMessage } from './message.ts'
@@ -16,12 +17,14 @@ import { isQuorumCheck, ReadIndex, type ReadRequest } from './read-index.ts'
 export class LeaderReads {
   readonly rounds: ReadIndex
   readonly #core: Core
+  readonly #held: HeldReads
   /** Undefined from the term's first commit on. */
   #beforeFirstCommit: ReadRequest[] | undefined = []
 
   constructor(core: Core) {
     this.#core = core
     this.rounds = new ReadIndex(core.id)
+    this.#held = new HeldReads(core, (read, index) => this.#respond(read, index))
   }
 
   /** @param readerTerm the reader's term after the read began, or 0 if unknown */
@@ -31,9 +34,12 @@ export class LeaderReads {
       this.#beforeFirstCommit.push(read)
       return
     }
-    const index = core.fast.offerSender?.readIndex() ?? core.log.committed
-    if (this.#isAlone() || this.#isConfirmedByReader(read.from, readerTerm)) this.#onConfirmed(read, index)
-    else this.rounds.add(read, index)
+    const index = core.leadership?.offers?.readIndex() ?? core.log.committed
+    if (!this.#isAlone() && !this.#isConfirmedByReader(read.from, readerTerm)) this.rounds.add(read, index)
+    else if (!this.#tryRespond(read, index)) {
+      // Only the responses to a round can show that the followers' disks have stalled.
+      this.#held.add({ from: read.from, context: read.context, index, round: this.rounds.requestRound() })
+    }
   }
 
   /** A leader commits nothing before the first entry of its term, so its first commit ends the first wait. */
@@ -41,13 +47,15 @@ export class LeaderReads {
     const waiting = this.#beforeFirstCommit
     this.#beforeFirstCommit = undefined
     if (waiting !== undefined) for (const read of waiting) this.add(read)
-    this.#core.fast.offerSender?.releaseReadResponses()
+    this.#held.release()
   }
 
-  onHeartbeatResponse({ from, context }: Message): void {
-    for (const read of this.rounds.acknowledge(from, context, this.#core.config.voters)) {
-      this.#onConfirmed(read, read.index)
+  onHeartbeatResponse(response: Message): void {
+    this.#held.onHeartbeatResponse(response)
+    for (const read of this.rounds.acknowledge(response.from, response.context, this.#core.config.voters)) {
+      if (!this.#tryRespond(read, read.index)) this.#held.add(read)
     }
+    this.#held.release()
   }
 
   /** A leader that is now the only voter may never receive a response to its rounds. */
@@ -70,10 +78,12 @@ export class LeaderReads {
     return readerTerm === term && reader !== id && isPairQuorum(config.voters, id, reader)
   }
 
-  #onConfirmed(read: ReadRequest, index: Index): void {
-    const { log, fast } = this.#core
-    if (index <= log.committed || isQuorumCheck(read.context)) this.#respond(read, Math.min(index, log.committed))
-    else fast.offerSender?.holdUntilCommitted(index, () => this.#respond(read, index))
+  /** Responds to a confirmed read, unless it must wait for offered entries. */
+  #tryRespond(read: ReadRequest, index: Index): boolean {
+    const { committed } = this.#core.log
+    if (index > committed && !isQuorumCheck(read.context)) return false
+    this.#respond(read, Math.min(index, committed))
+    return true
   }
 
   /** Tells the reader that it may serve the read once it has applied `index`. */

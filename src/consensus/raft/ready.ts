@@ -112,7 +112,10 @@ export interface RaftConfig {
    * if the application checks heartbeats before this member may respond to them, as regions do.
    */
   readonly readsConfirmLeader?: boolean
-  /** Lets followers commit entries before the leader reports the commit; see `early-commit.ts`. Default false. */
+  /**
+   * Lets followers commit entries and confirm reads without waiting for the leader; see `early/README.md`. It may differ
+   * between members. Default false.
+   */
   readonly earlyCommit?: boolean
   /** Makes a follower drop proposals instead of forwarding them. */
   readonly disableProposalForwarding?: boolean
@@ -133,6 +136,15 @@ export interface BasicStatus extends HardState, SoftState {
   readonly lastIndex: Index
   /** The target of the leadership transfer in progress, or 0n. */
   readonly leadTransferee: MemberId
+}
+
+export interface EarlyCommitStatus {
+  /** True if early commit is enabled on this member, and the group has more than one voter. */
+  readonly inUse: boolean
+  /** Entries that this member has committed as a follower, without waiting for the leader's commit index. */
+  readonly commits: number
+  /** Rounds of reads that this member has confirmed as a follower. */
+  readonly directReads: number
 }
 
 /** A member's replication progress, as the leader sees it. */

@@ -21,8 +21,8 @@ const routes: Readonly<Record<MessageType, Route>> = {
   MsgApp: { current: onLeaderMessage, earlier: onStaleLeader },
   MsgHeartbeat: { current: onLeaderMessage, earlier: onStaleLeader },
   MsgSnap: { current: onLeaderMessage },
-  MsgAppResp: { current: onFollowerResponse },
-  MsgHeartbeatResp: { current: onFollowerResponse },
+  MsgAppResp: { current: onAppendResponse },
+  MsgHeartbeatResp: { current: (core, response) => core.leadership?.onResponse(response) },
   MsgVote: { anyTerm: onPollRequest },
   MsgPreVote: { anyTerm: onPollRequest },
   MsgVoteResp: { current: onPollResponse },
@@ -31,7 +31,7 @@ const routes: Readonly<Record<MessageType, Route>> = {
   MsgProp: { current: onProposal },
   MsgFastProp: { anyTerm: onFastInput },
   MsgFastVote: { anyTerm: onFastInput },
-  MsgFastOffer: { anyTerm: (core, offer) => core.fast.step(offer) },
+  MsgFastOffer: { anyTerm: (core, offer) => core.offerReceiver.onOffer(offer) },
   MsgReadIndex: { current: onRead },
   MsgReadIndexResp: { current: onReadResponse },
   MsgTransferLeader: { current: onTransferRequest },
@@ -54,30 +54,34 @@ function selectHandler(core: Core, message: Message): Handler | undefined {
   return term === 0 || term >= core.term ? route.current : route.earlier
 }
 
-function onFollowerResponse(core: Core, response: Message): void {
-  core.leadership?.onResponse(response)
+function onAppendResponse(core: Core, response: Message): void {
+  if (core.leadership === undefined) core.offerReceiver.onCopy(response)
+  else core.leadership.onResponse(response)
 }
 
 function onProposal(core: Core, { from, entries }: Message): DropReason | undefined {
   if (core.leadership === undefined) return forwardProposal(core, from, entries)
-  const dropped = core.leadership.propose(entries)
-  if (dropped === undefined) core.fast.offerSender?.onProposed(from, core.log.lastIndex)
-  return dropped
+  core.leadership.offers?.onProposed(from, core.log.lastIndex + entries.length)
+  return core.leadership.propose(entries)
 }
 
 function onFastInput(core: Core, message: Message): DropReason | undefined {
+  const { type, from, entries } = message
+  // With early commit, a proposal that loses its slot still takes only three hops.
+  if (type === 'MsgFastProp') core.leadership?.offers?.onProposed(from, core.log.lastIndex + entries.length)
   const dropped = core.fast.step(message)
   core.leadership?.reviewCommit()
   return dropped
 }
 
 function onRead(core: Core, read: Message): void {
+  if (core.directReads.tryRespond(read)) return
   if (core.leadership === undefined) forward(core, read)
   else core.leadership.reads.add(read, read.logTerm)
 }
 
-function onReadResponse(core: Core, { index, context }: Message): void {
-  if (core.role === 'follower') core.readStates.push({ index, context })
+function onReadResponse(core: Core, response: Message): void {
+  if (core.role === 'follower') core.directReads.onResponse(response)
 }
 
 function onTransferRequest(core: Core, request: Message): void {

@@ -88,12 +88,16 @@ function supplyFromDisk(
   return entries.at(-1)?.mark === 'recovered' ? 'snapshot' : { previousTerm: old.previousTerm, entries }
 }
 
-function appendFor({ log }: Core, peer: Progress, { previousTerm, entries }: Supply): MessageDraft {
+function appendFor({ log, leadership }: Core, peer: Progress, { previousTerm, entries }: Supply): MessageDraft {
   const append = draftMessage('MsgApp', peer.id)
   append.index = peer.next - 1
   append.logTerm = previousTerm
   append.commit = log.committed
   append.entries = peer.onAppend(entries, log.committed)
+  const offers = leadership?.offers
+  if (offers !== undefined && append.entries.length > 0 && append.index + append.entries.length > log.committed) {
+    append.listeners = offers.listenersOf(peer.id, append.index)
+  }
   return append
 }
 

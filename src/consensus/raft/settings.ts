@@ -12,6 +12,7 @@ export interface Settings {
   readonly checkQuorum: boolean
   readonly preVote: boolean
   readonly readsConfirmLeader: boolean
+  readonly earlyCommit: boolean
   readonly disableProposalForwarding: boolean
   readonly random: (n: number) => number
   readonly logEvent: RaftConfig['logEvent']
@@ -51,6 +52,7 @@ export function toSettings(config: RaftConfig): Settings {
     checkQuorum: config.checkQuorum ?? true,
     preVote: config.preVote ?? true,
     readsConfirmLeader: config.readsConfirmLeader ?? false,
+    earlyCommit: config.earlyCommit ?? false,
     disableProposalForwarding: config.disableProposalForwarding ?? false,
     random,
     logEvent,

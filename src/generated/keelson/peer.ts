@@ -68,7 +68,6 @@ export const MessageType = {
   TIMEOUT_NOW: 14,
   FAST_PROP: 15,
   FAST_VOTE: 16,
-  /** Sent only from protocol level 3 on. */
   FAST_OFFER: 17,
 } as const
 /** From the wire any int32 may arrive in its place. */
@@ -140,12 +139,19 @@ export interface RaftMessage {
   readonly snapshot: SnapshotMark | undefined
   /** The traced entries. Usually absent. */
   readonly traces: readonly EntryTrace[]
-  /** In appends and heartbeats: the fast path is open. In their responses: the sender has the fast path enabled. */
+  /**
+   * In appends and heartbeats: the fast path is open. In their responses: the sender has the fast path enabled.
+   * In a read and its response: the reader confirms the leader itself.
+   */
   readonly fast: boolean
   /** `FAST_VOTE` only. */
   readonly votes: readonly FastVote[]
   /** In a granted `VOTE_RESP`: the proposals that the voter has accepted beyond the candidate's log. */
   readonly slots: readonly Slot[]
+  /** In `FAST_OFFER` and `HEARTBEAT_RESP`: how far the sender's log is durable. Release 0.8 ignores this field and the next. */
+  readonly stored: number
+  /** In `APP`: the members that are sent a copy of the acknowledgement. */
+  readonly listeners: readonly bigint[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -166,6 +172,8 @@ export interface RaftMessageInit {
   readonly fast?: boolean | undefined
   readonly votes?: readonly FastVoteInit[] | undefined
   readonly slots?: readonly SlotInit[] | undefined
+  readonly stored?: number | undefined
+  readonly listeners?: readonly bigint[] | undefined
 }
 
 export const RaftMessage: Codec<RaftMessage, RaftMessageInit> = {
@@ -256,6 +264,15 @@ export function sizeRaftMessage(m: RaftMessageInit): number {
       bytes += 2 + keep(reserve(), sizeSlot(item))
     }
   }
+  if (m.stored !== undefined && m.stored !== 0) {
+    bytes += 2 + sizeNumber(m.stored)
+  }
+  if (m.listeners !== undefined && m.listeners.length > 0) {
+    const place = reserve()
+    let packed = 0
+    for (const item of m.listeners) packed += sizeBigint(item)
+    bytes += 2 + keep(place, packed)
+  }
   return bytes
 }
 
@@ -339,6 +356,17 @@ export function writeRaftMessage(m: RaftMessageInit, buffer: Buffer, start: numb
       at = writeSlot(item, buffer, at)
     }
   }
+  if (m.stored !== undefined && m.stored !== 0) {
+    buffer[at++] = 136
+    buffer[at++] = 1
+    at = writeNumber(buffer, at, m.stored)
+  }
+  if (m.listeners !== undefined && m.listeners.length > 0) {
+    buffer[at++] = 146
+    buffer[at++] = 1
+    at = writeKept(buffer, at)
+    for (const item of m.listeners) at = writeBigint(buffer, at, item)
+  }
   return at
 }
 
@@ -359,6 +387,8 @@ const fieldsOfRaftMessage: FieldNames = {
   14: 'fast',
   15: 'votes',
   16: 'slots',
+  17: 'stored',
+  18: 'listeners',
 }
 
 export function readRaftMessage(r: Reader): RaftMessage {
@@ -378,6 +408,8 @@ export function readRaftMessage(r: Reader): RaftMessage {
   let fast: boolean = false
   const votes: FastVote[] = []
   const slots: Slot[] = []
+  let stored: number = 0
+  const listeners: bigint[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -445,6 +477,18 @@ export function readRaftMessage(r: Reader): RaftMessage {
         r.leave(outer)
         break
       }
+      case 136:
+        stored = r.uint64Number()
+        break
+      case 144:
+        listeners.push(r.uint64())
+        break
+      case 146: {
+        const outer = r.enter()
+        while (r.position < r.end) listeners.push(r.uint64())
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.peer.RaftMessage', fieldsOfRaftMessage)
     }
@@ -466,6 +510,8 @@ export function readRaftMessage(r: Reader): RaftMessage {
     fast,
     votes,
     slots,
+    stored,
+    listeners,
   }
 }
 
@@ -487,6 +533,8 @@ export function createRaftMessage(init?: RaftMessageInit): RaftMessage {
     fast: init?.fast ?? false,
     votes: init?.votes?.map((item) => createFastVote(item)) ?? [],
     slots: init?.slots?.map((item) => createSlot(item)) ?? [],
+    stored: init?.stored ?? 0,
+    listeners: [...(init?.listeners ?? [])],
   }
 }
 
@@ -510,6 +558,8 @@ export function toJsonRaftMessage(m: RaftMessageInit, lists: ListsToJson = eager
   if (m.fast !== undefined && m.fast) json['fast'] = m.fast
   if (m.votes !== undefined && m.votes.length > 0) json['votes'] = lists(m.votes, (item) => toJsonFastVote(item, lists))
   if (m.slots !== undefined && m.slots.length > 0) json['slots'] = lists(m.slots, (item) => toJsonSlot(item, lists))
+  if (m.stored !== undefined && m.stored !== 0) json['stored'] = String(m.stored)
+  if (m.listeners !== undefined && m.listeners.length > 0) json['listeners'] = m.listeners.map((item) => String(item))
   return json
 }
 
@@ -541,6 +591,8 @@ export function fromJsonRaftMessage(json: unknown, depth = 0): RaftMessage {
     slots: fromList(pick(from, 'slots', 'slots'), 'keelson.peer.RaftMessage.slots', (item) =>
       fromJsonSlot(item, depth + 1),
     ),
+    stored: fromUint64Number(pick(from, 'stored', 'stored'), 'keelson.peer.RaftMessage.stored'),
+    listeners: fromList(pick(from, 'listeners', 'listeners'), 'keelson.peer.RaftMessage.listeners', fromUint64),
   }
 }
 

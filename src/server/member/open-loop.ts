@@ -82,6 +82,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
     timeoutMs: 2 * memberRequestTimeoutMs({ config, regions }),
     contextPrefix: `${hexId(memberId)}-${clock.wallMs()}`,
     soon: setImmediate,
+    overlapsRounds: config.earlyCommit,
   })
 
   const space = {
@@ -125,7 +126,7 @@ export async function openLoop(options: LoopOptions, { disk, machine, memory, qu
       regions === undefined &&
       (config.fastPath === undefined ||
         !admitsSlots(config.fastPath) ||
-        machine.confState.voters.length <= earlyCommitVotersMax),
+        (config.earlyCommit && machine.confState.voters.length <= earlyCommitVotersMax)),
     nowMs: () => clock.monotonicMs(),
     logger,
     observe: options.observe,

@@ -4,7 +4,6 @@ import { hexId } from '../../base/bytes.ts'
 import type { FastPathOptions } from '../../consensus/raft/fast/options.ts'
 import type { Log } from '../../consensus/raft/log.ts'
 import type { LogFields, RaftConfig } from '../../consensus/raft/ready.ts'
-import { ProtocolLevel } from '../../state/cluster/protocol-level.ts'
 import { limits } from './limits.ts'
 import { readProposalId } from './loop/command-prefix.ts'
 import type { PeerLink } from './peers/peer-link.ts'
@@ -38,27 +37,21 @@ export function raftConfig(
     maxInflightMessages: limits.inflightMessages.bound,
     maxInflightBytes: memoryBudget.boundOf('inflightBytes'),
     preVote: config.preVote,
-    earlyCommit: config.earlyCommit,
-    fastPath: fastPathOptions(options, peers, machine),
+    // Regions have an early commit of their own: see `regions/tiers/decisive-appends.ts`.
+    earlyCommit: config.earlyCommit && options.openRegions === undefined,
+    fastPath: fastPathOptions(options, peers),
     random: (n) => entropy.below(n),
     logEvent: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
   }
 }
 
-function fastPathOptions(
-  { config, openRegions }: StartOptions,
-  peers: PeerLink,
-  machine: StateMachine,
-): FastPathOptions | undefined {
+function fastPathOptions({ config, openRegions }: StartOptions, peers: PeerLink): FastPathOptions | undefined {
   if (config.fastPath === undefined) return undefined
   const { minRoundTripMs = 0, ...bounds } = config.fastPath
   const isNear = (id: bigint): boolean => peers.roundTripMs(id) < minRoundTripMs
   // With regions the voters of the fast path are whole regions, which are assumed to be far apart.
   const byDistance = minRoundTripMs > 0 && openRegions === undefined
-  // Regions implement early commit without offer messages: see `regions/tiers/decisive-appends.ts`.
-  const supportsOffers = (): boolean =>
-    openRegions === undefined && machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit
-  return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined, supportsOffers }
+  return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined }
 }
 
 /** Formats member ids in hex, as all other log lines do. */

@@ -25,6 +25,16 @@ export const plainProfile: Profile = {
   config: {},
 }
 
+function overlappingReads(profile: Partial<Profile>): Conditions {
+  return {
+    profile: { latencyMs: 5, thinkMs: 200, workloads: ['keys', 'leases'], ...profile },
+    faults: ['slowLinks'],
+    everyMs: 3_000,
+    forMs: 2_500,
+    times: 9,
+  }
+}
+
 const byMutant: Readonly<Record<string, Conditions>> = {
   'time-to-live-from-old-state': {
     faults: ['slowDisk', 'moveLeader'],
@@ -81,12 +91,35 @@ const byMutant: Readonly<Record<string, Conditions>> = {
     times: 1,
   },
   'read-misses-early-commit': {
-    profile: { fastPath: 1, latencyMs: 25, thinkMs: 200, workloads: ['keys'] },
+    profile: { latencyMs: 25, thinkMs: 200, workloads: ['keys'] },
     faults: ['slowLinks'],
     everyMs: 3_000,
     forMs: 2_500,
     times: 9,
   },
+  'read-trusts-old-storage-report': {
+    profile: { latencyMs: 25, thinkMs: 200, workloads: ['keys', 'leases'] },
+    faults: ['slowLinks', 'delayMessages'],
+    everyMs: 3_000,
+    forMs: 2_500,
+    times: 10,
+  },
+  'follower-read-without-quorum': {
+    profile: { members: 5, workloads: ['keys', 'leases'] },
+    faults: ['split'],
+    everyMs: 4_000,
+    forMs: 3_000,
+    times: 15,
+  },
+  'listener-commits-without-quorum': {
+    profile: { members: 5, latencyMs: 5, thinkMs: 200, workloads: ['keys'] },
+    faults: ['split'],
+    everyMs: 4_000,
+    forMs: 3_000,
+    times: 8,
+  },
+  'read-served-by-earlier-round': overlappingReads({}),
+  'region-read-served-by-earlier-round': overlappingReads({ regions: 3 }),
   'state-replaces-acknowledged-tail': {
     profile: { workloads: ['keys'], latencyMs: 5 },
     faults: ['needlessState', 'crashAll'],
@@ -99,13 +132,6 @@ const byMutant: Readonly<Record<string, Conditions>> = {
     faults: ['crashWhileInstalling'],
     everyMs: 7_000,
     forMs: 2_000,
-    times: 4,
-  },
-  'offer-below-protocol-level': {
-    profile: { fastPath: 1, workloads: ['keys'] },
-    faults: ['downgrade'],
-    everyMs: 5_000,
-    forMs: 4_000,
     times: 4,
   },
   'forwarded-write-done-twice': {

@@ -173,6 +173,7 @@ export class MemberProcess extends Process {
         autoRepair: this.autoRepair,
         electionTimeoutMs,
         fastPath: this.#drawFastPath(),
+        earlyCommit: this.#drawEarlyCommit(),
         ...profile.config,
         ...options.config,
       },
@@ -210,6 +211,11 @@ export class MemberProcess extends Process {
     await this.sleep(this.#world.profile.latencyMs)
     const peer = this.#world.machines.find(({ address }) => address === new URL(url).hostname)
     return peer?.process?.host?.servingStatus ?? Promise.reject(new Error('connection refused'))
+  }
+
+  #drawEarlyCommit(): boolean {
+    const { earlyCommit = 1 } = this.#world.profile
+    return earlyCommit === 1 || this.#machine.random.chance(earlyCommit)
   }
 
   #drawFastPath(): HostInTest['config']['fastPath'] {

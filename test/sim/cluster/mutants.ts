@@ -78,13 +78,37 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'read-misses-early-commit': [
-    patch('consensus/raft/reads.ts', 'const index = ', 'const index = BROKEN ? core.log.committed : '),
-  ],
-  'offer-below-protocol-level': [
     patch(
-      'server/member/raft-config.ts',
-      'machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit',
-      '(BROKEN || machine.membership.protocolLevel >= ProtocolLevel.EarlyCommit)',
+      'consensus/raft/early-commit.ts',
+      'return Math.max(this.view.committed(),',
+      'return BROKEN ? this.view.committed() : Math.max(this.view.committed(),',
+    ),
+  ],
+  'read-trusts-old-storage-report': [
+    patch('consensus/raft/early/held-reads.ts', 'report.round >= read.round', '(BROKEN || report.round >= read.round)'),
+  ],
+  'follower-read-without-quorum': [
+    patch('consensus/raft/early/direct-reads.ts', 'return isQuorum(', 'return BROKEN || isQuorum('),
+  ],
+  'listener-commits-without-quorum': [
+    patch(
+      'consensus/raft/early/offer-receiver.ts',
+      'return reachedByQuorum(',
+      'return BROKEN ? Infinity : reachedByQuorum(',
+    ),
+  ],
+  'read-served-by-earlier-round': [
+    patch(
+      'server/member/loop/reads.ts',
+      'return rounds.splice(0, ',
+      'return rounds.splice(0, BROKEN && rounds[0]?.context === context ? Infinity : ',
+    ),
+  ],
+  'region-read-served-by-earlier-round': [
+    patch(
+      'server/member/loop/reads.ts',
+      'function takeThrough({ rounds }: Lane, context: string): Round[] {',
+      'function takeThrough({ rounds }: Lane, context: string): Round[] { if (BROKEN && rounds[0]?.context === context) return rounds.splice(0);',
     ),
   ],
   'leases-forgotten-by-new-leader': [

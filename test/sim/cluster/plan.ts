@@ -37,6 +37,8 @@ export interface Profile {
   readonly workloads: readonly WorkloadName[]
   /** Probability that a member has `--enable-fast-path`, chosen at each start. */
   readonly fastPath: number
+  /** Probability that a member has early commit, chosen at each start. Default 1. */
+  readonly earlyCommit?: number
   /** Enables C-Raft with this many regions. A generated plan never sets it. */
   readonly regions?: number
   /** If set, the members reach each other's client ports whatever happens to their peer links. */
@@ -82,6 +84,7 @@ function drawProfile(random: Random, seed: number): Profile {
     smallQueues: random.chance(0.3),
     workloads: drawWorkloads(random),
     fastPath: random.pick([0, 0, 0, 1, 1, 0.8]),
+    earlyCommit: [0, 0.6][seed % 9] ?? 1,
     wal: { segmentBytes: random.pick([4_096, 32_768]), preparedBytes: random.pick([0, 0, 2_048]) },
     config: {
       snapshotCount: random.pick([5, 20, 100, 10_000]),

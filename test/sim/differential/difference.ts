@@ -10,7 +10,7 @@ export class Difference extends Error {
   }
 }
 
-/** Only the fields of `current` count, so that this tree may drop a field. It may also add a counter that stays 0. */
+/** Only the fields of `current` count, so that this tree may drop a field. It may also add a field that stays 0 or empty. */
 export function isSame(current: unknown, previous: unknown): boolean {
   return current === previous || (isObject(current) && isObject(previous) && haveSameParts(current, previous))
 }
@@ -26,8 +26,9 @@ function haveSameParts(current: Record<string, unknown>, previous: Record<string
   if (current instanceof Buffer) return previous instanceof Buffer && current.equals(previous)
   if (current instanceof Map) return previous instanceof Map && isSame([...current], [...previous])
   for (const name in current) {
-    const isNewCounter = current[name] === 0 && !(name in previous)
-    if (!isNewCounter && !isSame(current[name], previous[name])) return false
+    const value = current[name]
+    const isNewAndUnused = !(name in previous) && (value === 0 || (Array.isArray(value) && value.length === 0))
+    if (!isNewAndUnused && !isSame(value, previous[name])) return false
   }
   return true
 }

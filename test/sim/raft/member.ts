@@ -5,6 +5,8 @@
 import { assert, defined } from '../../../src/base/assert.ts'
 import { decodeConfChange } from '../../../src/consensus/raft/conf-change-codec.ts'
 import { type ConfChange, type ConfState, isConfChangeV1 } from '../../../src/consensus/raft/conf-state.ts'
+import { voterSets } from '../../../src/consensus/raft/configuration.ts'
+import { isPairQuorum } from '../../../src/consensus/raft/early-commit.ts'
 import {
   type Entry,
   type EntryId,
@@ -13,7 +15,6 @@ import {
   type MemberId,
   noMember,
 } from '../../../src/consensus/raft/entry.ts'
-import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import { Log } from '../../../src/consensus/raft/log.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import type { RaftConfig, Ready } from '../../../src/consensus/raft/ready.ts'
@@ -37,7 +38,7 @@ export interface World {
   now: number
   createNode(config: RaftConfig, storage: SimStorage): TestNode
   send(message: Message): void
-  drawFastPath(): FastPathOptions | undefined
+  drawFeatures(): Pick<RaftConfig, 'fastPath' | 'earlyCommit'>
   /** Called when `leader` has committed by fast votes, made an offer or recovered entries from slots. */
   onFastEntries(leader: Member): void
   /** Called when `follower` has committed entries that `leader` offered. */
@@ -80,6 +81,7 @@ export class Member implements ObservedMember {
   readonly #oldEntries = new OldEntries()
   #commitSeen: Index = 0
   #fastSeen = { commits: 0, recovered: 0 }
+  #earlySeen = { commits: 0, directReads: 0 }
 
   constructor(id: MemberId, disk: SimDisk, world: World) {
     this.id = id
@@ -117,7 +119,7 @@ export class Member implements ObservedMember {
     this.node = this.#world.createNode(
       {
         ...settings,
-        fastPath: this.#world.drawFastPath(),
+        ...this.#world.drawFeatures(),
         id: this.id,
         log: this.#log,
         confState: this.confState,
@@ -139,6 +141,7 @@ export class Member implements ObservedMember {
     if (commit < hardState.commit) throw new Violation('commit never goes back', `${this.id} restarts at ${commit}`)
     this.#commitSeen = commit
     this.#fastSeen = { commits: 0, recovered: 0 }
+    this.#earlySeen = { commits: 0, directReads: 0 }
     checker.checkState(this, this.#applied)
     this.nextTick = this.#world.now + random.between(1, this.tickSteps)
     this.#dirty = true
@@ -240,6 +243,7 @@ export class Member implements ObservedMember {
       this.#observeStatus(node)
       this.#observeReads(ready)
       if (ready.write !== undefined) this.#observeFastPath(node)
+      this.#observeEarlyCommit(node)
       this.#handleReady(ready)
     }
   }
@@ -342,13 +346,22 @@ export class Member implements ObservedMember {
     const { commits } = counters
     const recovered = counters.recovered.decided + counters.recovered.voted
     if (commits === before.commits && recovered === before.recovered) return
-    const { leader } = node.basicStatus()
-    const isLeader = leader === this.id
-    this.#world.stats[isLeader ? 'fastCommits' : 'earlyCommits'] += commits - before.commits
+    this.#world.stats.fastCommits += commits - before.commits
     this.#world.stats.entriesRecovered += recovered - before.recovered
     this.#fastSeen = { commits, recovered }
-    if (isLeader) this.#world.onFastEntries(this)
-    else this.#world.onEarlyCommit(this, leader)
+    this.#world.onFastEntries(this)
+  }
+
+  #observeEarlyCommit(node: TestNode): void {
+    const before = this.#earlySeen
+    const { commits, directReads } = node.earlyCommitStatus()
+    this.#earlySeen = { commits, directReads }
+    this.#world.stats.directReads += directReads - before.directReads
+    if (commits === before.commits) return
+    const { leader } = node.basicStatus()
+    const isCounted = !isPairQuorum(voterSets(this.confState), leader, this.id)
+    this.#world.stats[isCounted ? 'countedCommits' : 'earlyCommits'] += commits - before.commits
+    this.#world.onEarlyCommit(this, leader)
   }
 
   #observeStatus(node: TestNode): void {

@@ -60,10 +60,8 @@ export interface Profile {
   readonly snapshotUnavailableRate: number
 
   readonly fastPath: boolean
-  /** Members may use offers when there are two or three voters. */
-  readonly offers: boolean
-  /** Per step: offers become unsupported or supported again, as in a downgrade and an upgrade. */
-  readonly levelChangeRate: number
+  /** Per member start: early commit is enabled on that member. */
+  readonly earlyCommitRate: number
   /** Per member start: the fast path is disabled on that member. */
   readonly fastOffRate: number
   /** Per append with a fast entry. */
@@ -72,18 +70,21 @@ export interface Profile {
   readonly ambushRate: number
 }
 
-/** `offers` also uses slots, whenever the voters or the protocol level require them. */
-export type FastPathMode = 'off' | 'slots' | 'offers'
+export interface Features {
+  readonly fastPath: boolean
+  readonly earlyCommit: boolean
+}
 
 /**
  * About one seed in three gets a stormy profile, in which leaders rarely last until their first entries are fully
  * replicated.
  */
-export function drawProfile(random: Random, mode: FastPathMode): Profile {
+export function drawProfile(random: Random, { fastPath, earlyCommit }: Features): Profile {
   const mixture = drawMixture(random)
   const classic = random.chance(0.34) ? stormy(random, mixture) : mixture
-  const fast = mode === 'off' ? classic : withFastPath(random, classic)
-  return mode === 'offers' ? withOffers(random, fast) : fast
+  if (!fastPath && !earlyCommit) return classic
+  const ambushed = { ...withFastPath(random, classic), fastPath }
+  return earlyCommit ? withEarlyCommit(random, ambushed) : ambushed
 }
 
 function drawMixture(random: Random): Profile {
@@ -125,8 +126,7 @@ function drawMixture(random: Random): Profile {
     snapshotUnavailableRate: random.pick([0, 0.3]),
 
     fastPath: false,
-    offers: false,
-    levelChangeRate: 0,
+    earlyCommitRate: 0,
     fastOffRate: 0,
     fastAppendLossRate: 0,
     ambushRate: 0,
@@ -162,19 +162,21 @@ function withFastPath(random: Random, classic: Profile): Profile {
   }
 }
 
-/** The group stays near three voters, so that config changes move it between offers and slots. */
-function withOffers(random: Random, profile: Profile): Profile {
-  const members = random.pick([2, 3, 3, 3, 3, 4, 5])
+/** Config changes move the group between the two kinds of offers. Reads are frequent, and often meet a slow disk. */
+function withEarlyCommit(random: Random, profile: Profile): Profile {
+  const members = random.pick([2, 3, 3, 3, 4, 5, 5])
   return {
     ...profile,
     members,
     pool: members + random.pick([0, 1, 2]),
-    offers: true,
-    levelChangeRate: random.pick([0, 0, 0.005]),
+    earlyCommitRate: random.pick([1, 1, 1, 0.7]),
+    readRate: random.pick([0.1, 0.5]),
+    slowDiskRate: random.pick([0, 0, 0.01]),
+    applyStepsMax: random.pick([1, 4, 12, 40]),
     diskStepsMax: random.pick([1, 3, 10]),
     confChangeRate: random.pick([0, 0.01, 0.05]),
     partitionStepsMax: random.pick([40, 150]),
-    ambushRate: profile.ambushRate / random.pick([1, 4]),
+    ambushRate: profile.ambushRate / random.pick([2, 8, 32]),
   }
 }
 

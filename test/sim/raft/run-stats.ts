@@ -12,8 +12,11 @@ export interface RunStats {
   /** Entries committed by fast votes, and entries that a new leader recovered from slots. */
   fastCommits: number
   entriesRecovered: number
-  /** Entries that a follower committed from offers. */
+  /** Entries that a follower committed from decisive offers, and by counting acknowledgements. */
   earlyCommits: number
+  countedCommits: number
+  /** Reads that a follower confirmed itself. */
+  directReads: number
   readsServed: number
   compactions: number
   snapshotsInstalled: number
@@ -33,6 +36,8 @@ export function emptyRunStats(): RunStats {
     fastCommits: 0,
     entriesRecovered: 0,
     earlyCommits: 0,
+    countedCommits: 0,
+    directReads: 0,
     readsServed: 0,
     compactions: 0,
     snapshotsInstalled: 0,

@@ -7,6 +7,7 @@ import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts
 import { defaultSteps, lastLines, runSeed } from './run-seed.ts'
 import { runSeeds } from './run-seeds.ts'
 import { emptyRunStats, type RunStats } from './run-stats.ts'
+import { featuresOf } from './simulation.ts'
 
 const program = compiledPath('test/sim/raft/seed-worker.ts')
 const seeds = isFullForm ? 500 : 100
@@ -46,8 +47,10 @@ for (const broken of ['fast-small-quorum', 'fast-volatile-slots', 'fast-no-recov
 
 for (const broken of Object.keys(brokenEarlyCommitRules) as BrokenEarlyCommitRule[]) {
   test(`the simulation detects the broken rule ${broken}`, { skip: fullFormOnly }, () => {
-    const offerSeeds = Array.from({ length: seedsToNotice }, (_, i) => 4 * (i + 1))
-    assert.ok(offerSeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
+    const earlySeeds = Array.from({ length: 4 * seedsToNotice }, (_, i) => i + 1).filter(
+      (seed) => featuresOf(seed).earlyCommit,
+    )
+    assert.ok(earlySeeds.some((seed) => runSeed(seed, { steps: defaultSteps, broken }).failure !== undefined))
   })
 }
 

@@ -1,6 +1,6 @@
 /**
  * Simulates a Raft group in one process. One seed determines the behaviour of every message, disk, clock and client, so
- * a seed and a step identify a moment reproducibly. Even seeds use the fast path, and multiples of four use offers too.
+ * a seed and a step identify a moment reproducibly. See `featuresOf` for what a seed enables.
  *
  * A run has two phases. First, all faults that the seed's profile allows are injected, and only safety is checked. Then
  * the faults stop and the group must recover: elect a leader, commit a new proposal on all members, and serve reads.
@@ -9,9 +9,9 @@ import { defined } from '../../../src/base/assert.ts'
 import { type ConfState, emptyConfState } from '../../../src/consensus/raft/conf-state.ts'
 import { voterSets } from '../../../src/consensus/raft/configuration.ts'
 import { type Entry, type EntryId, type MemberId, noMember } from '../../../src/consensus/raft/entry.ts'
-import type { FastPathOptions } from '../../../src/consensus/raft/fast/options.ts'
 import type { Message } from '../../../src/consensus/raft/message.ts'
 import { isQuorum } from '../../../src/consensus/raft/quorum.ts'
+import type { RaftConfig } from '../../../src/consensus/raft/ready.ts'
 import { TestNode } from '../../support/raft/test-node.ts'
 import { Random } from '../../support/random.ts'
 import { findLeaks, raftDepths } from '../drained.ts'
@@ -19,14 +19,7 @@ import { drawConfChange, payload, payloadNumber } from './clients.ts'
 import { LyingDisk, SimDisk } from './disk.ts'
 import { Member, snapshotData, type World } from './member.ts'
 import { Network } from './network.ts'
-import {
-  drawFastPath,
-  drawProfile,
-  type FastPathMode,
-  type Profile,
-  type RaftSettings,
-  withoutFaults,
-} from './profile.ts'
+import { drawFastPath, drawProfile, type Features, type Profile, type RaftSettings, withoutFaults } from './profile.ts'
 import { emptyRunStats } from './run-stats.ts'
 import { SafetyChecker, Violation } from './safety-checker.ts'
 
@@ -59,7 +52,6 @@ export class Simulation implements World {
   readonly #members: Member[] = []
   #profile: Profile
   #healAt = 0
-  #isDowngraded = false
   #ambush: { readonly leader: Member; readonly due: number } | undefined
   /** Crashes at the next step. */
   #crashNext: Member | undefined
@@ -77,7 +69,7 @@ export class Simulation implements World {
     this.createNode = createNode
     this.random = new Random(seed)
     this.trace = trace
-    const profile = drawProfile(this.random, fastPathMode(seed))
+    const profile = drawProfile(this.random, featuresOf(seed))
     // Disable compaction with a lying disk, so that it only ever loses the tail of a log.
     this.#profile = lyingDisks ? { ...profile, compactRate: 0, flushRate: 0 } : profile
     this.settings = this.#profile.raft
@@ -130,9 +122,10 @@ export class Simulation implements World {
     this.#network.send(message)
   }
 
-  drawFastPath(): FastPathOptions | undefined {
-    const options = drawFastPath(this.random, this.#profile)
-    return options && { ...options, supportsOffers: () => this.#profile.offers && !this.#isDowngraded }
+  drawFeatures(): Pick<RaftConfig, 'fastPath' | 'earlyCommit'> {
+    const { earlyCommitRate } = this.#profile
+    const earlyCommit = earlyCommitRate > 0 && this.random.chance(earlyCommitRate)
+    return { fastPath: drawFastPath(this.random, this.#profile), earlyCommit }
   }
 
   onFastEntries(leader: Member): void {
@@ -310,7 +303,6 @@ export class Simulation implements World {
       this.#network.heal()
       this.trace?.('all links work')
     }
-    if (profile.offers && random.chance(profile.levelChangeRate)) this.#isDowngraded = !this.#isDowngraded
     if (random.chance(profile.partitionRate)) this.#partition()
     if (this.#ambush?.due === this.now) this.#depose(this.#ambush.leader)
     if (this.#crashNext !== undefined) this.#crash(this.#crashNext, 3)
@@ -462,12 +454,13 @@ export class Simulation implements World {
   }
 }
 
-function fastPathMode(seed: number): FastPathMode {
-  if (seed % 2 === 1) return 'off'
-  return seed % 4 === 0 ? 'offers' : 'slots'
+/** Of every four seeds, one has both features, one neither, one only the fast path, and one only early commit, the default. */
+export function featuresOf(seed: number): Features {
+  return { fastPath: seed % 2 === 0, earlyCommit: seed % 4 === 0 || seed % 4 === 3 }
 }
 
 function showsFastPath({ type, fast, slots, entries }: Message): boolean {
+  if (type === 'MsgFastOffer' || type.startsWith('MsgReadIndex')) return false
   return type.startsWith('MsgFast') || fast || slots.length > 0 || entries.some(({ mark }) => mark !== undefined)
 }
 
@@ -488,6 +481,9 @@ function describe(message: Message): string {
   const { type, from, to, term, logTerm, index, commit, entries, reject, rejectHint, context, snapshot } = message
   let line = `${from}->${to} ${type} term ${term} log ${logTerm}/${index}`
   if (commit > 0) line += ` commit ${commit}`
+  if (message.stored > 0) line += ` stored ${message.stored}`
+  if (message.listeners.length > 0) line += ` listeners ${message.listeners.join(' ')}`
+  if (message.fast) line += ' fast'
   if (reject) line += ` reject hint ${rejectHint}`
   if (context !== '') line += ` ${context}`
   if (snapshot !== undefined) line += ` snapshot ${snapshot.term}/${snapshot.index}`

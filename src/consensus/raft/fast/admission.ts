@@ -40,15 +40,6 @@ export class FastPathAdmission {
     return this.reason === undefined
   }
 
-  /** True if proposals that arrive now may become fast entries. */
-  get allowsSlots(): boolean {
-    return this.isOpen && !this.#core.fast.usesEarlyCommit()
-  }
-
-  allowsOffersTo(follower: MemberId): boolean {
-    return this.isOpen && this.#core.fast.usesEarlyCommit() && this.#responses.get(follower)?.on === true
-  }
-
   /** The members that report the fast path as disabled. */
   get lacking(): MemberId[] {
     return this.#core.config.members.filter((id) => this.#responses.get(id)?.on === false)
@@ -61,7 +52,9 @@ export class FastPathAdmission {
 
   /** Re-evaluates whether the fast path is open. */
   review(): void {
-    const reason = this.safetyReason() ?? this.costReason()
+    const reason = this.#core.fast.isSlowerThanEarlyCommit()
+      ? 'earlyCommit'
+      : (this.safetyReason() ?? this.costReason())
     if (this.isOpen && reason !== undefined) this.#counters.closed[reason]++
     this.reason = reason
   }
@@ -75,7 +68,7 @@ export class FastPathAdmission {
    * pauses, with exponential backoff.
    */
   record(won: boolean): void {
-    if (!this.allowsSlots) return
+    if (!this.isOpen) return
     const sample = this.#sample
     if (won) sample.won++
     if (++sample.seen < sample.size) return
@@ -93,12 +86,7 @@ export class FastPathAdmission {
     const { id, log, term, config } = this.#core
     if (log.term(log.committed) !== term) return 'starting'
     if (this.#leading.intake.hasPendingChange) return 'confChange'
-    for (const member of config.members) {
-      // An offer involves only its recipient, so a member that is down does not keep the others from using offers.
-      const isEnabled = this.#responses.get(member)?.on ?? this.#core.fast.usesEarlyCommit()
-      if (member !== id && !isEnabled) return 'members'
-    }
-    return undefined
+    return config.members.every((member) => member === id || this.#responses.get(member)?.on) ? undefined : 'members'
   }
 
   /** Returns a reason to close the fast path if it would currently not reduce latency. */
@@ -107,8 +95,6 @@ export class FastPathAdmission {
     const { ticks, transferee } = this.#leading
     const isResponsive = (voter: MemberId): boolean =>
       voter === id || ticks - (this.#responses.get(voter)?.tick ?? 0) <= settings.electionTicks
-    // An offer is sent instead of the message that would carry the commit index, so offers cost nothing under load.
-    if (this.#core.fast.usesEarlyCommit()) return this.#hasNearMajority(isResponsive) ? 'near' : undefined
     if (!admitsSlots(this.#options)) return 'noSlots'
     if (transferee !== noMember) return 'transfer'
     if (!isFastQuorum(config.voters, isResponsive)) return 'quorum'

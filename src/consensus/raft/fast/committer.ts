@@ -43,8 +43,7 @@ export class FastCommitter {
   onProposal({ index, entries }: Message): DropReason | undefined {
     const core = this.#core
     this.admission.reviewIfOpen()
-    const fits =
-      this.admission.allowsSlots && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
+    const fits = this.admission.isOpen && index === core.log.lastIndex + 1 && this.#inWindow(index + entries.length - 1)
     const ids = entries.map((entry) => (fits ? this.#idOf(entry) : undefined))
     const isFast = ids.every((id) => id !== undefined)
     const dropped = this.#leading.propose(entries, isFast ? 'fast' : undefined)

@@ -1,10 +1,9 @@
 /**
  * The fast path's interface to the rest of the core. See src/consensus/raft/fast/README.md.
  *
- *   offers, for two or three voters:  proposer --MsgProp--> leader --MsgApp, MsgFastOffer--> proposer
- *   slots, for larger groups:         proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer
+ *   proposer --MsgFastProp--> all voters --MsgFastVote--> leader --commit--> proposer
  *
- * `Proposer`, `FastVoter`, `FastCommitter` and `OfferSender` exist only if the fast path is enabled. `Slots`,
+ * `Proposer`, `FastVoter` and `FastCommitter` exist only if the fast path is enabled. `Slots`,
  * `TermStartEntries` and `FastRecovery` protect the entries committed by votes, so every member runs them. They do
  * nothing if there are no slots and no marked entries.
  */
@@ -15,7 +14,6 @@ import type { Leadership } from '../leadership.ts'
 import type { Message, MessageDraft } from '../message.ts'
 import type { DropReason } from '../ready.ts'
 import { FastCommitter } from './committer.ts'
-import { OfferReceiver, OfferSender } from './offers.ts'
 import {
   type ClosedReason,
   checkFastPathOptions,
@@ -34,10 +32,8 @@ export class FastPath {
   readonly starts: TermStartEntries
   readonly recovery: FastRecovery
   readonly proposer: Proposer | undefined
-  readonly offerReceiver: OfferReceiver
-  // Both are set while this member is the leader.
+  /** Set while this member is the leader. */
   committer: FastCommitter | undefined
-  offerSender: OfferSender | undefined
 
   readonly #core: Core
   readonly #options: FastPathOptions | undefined
@@ -49,7 +45,6 @@ export class FastPath {
     this.slots = new Slots(core.log, durable)
     this.starts = new TermStartEntries(core.log)
     this.recovery = new FastRecovery(core, this.slots, this.#counters)
-    this.offerReceiver = new OfferReceiver(core, this.#counters)
     if (options === undefined) return
     checkFastPathOptions(options)
     this.proposer = new Proposer(
@@ -63,8 +58,6 @@ export class FastPath {
   /** Called when the term or the role changes. */
   reset(): void {
     this.committer = undefined
-    this.offerSender = undefined
-    this.offerReceiver.reset()
     this.proposer?.reset()
     this.recovery.reset()
   }
@@ -73,19 +66,15 @@ export class FastPath {
   lead(leading: Leadership): void {
     if (this.#options === undefined) return
     this.committer = new FastCommitter(this.#core, leading, this.#options, this.#counters)
-    this.offerSender = new OfferSender(this.#core, leading, this.committer.admission)
   }
 
   /**
-   * True if the group uses offers instead of slots, as far as this member knows. Members may disagree during a change,
-   * which costs only latency: the leader alone marks fast entries and makes offers.
+   * True if early commit takes two hops, which slots cannot match. Members may disagree, which costs only latency: the
+   * leader alone marks fast entries and makes offers.
    */
-  usesEarlyCommit(): boolean {
-    return this.hasPairMajority() && (this.#options?.supportsOffers?.() ?? false)
-  }
-
-  hasPairMajority(): boolean {
-    return isPairMajority(this.#core.config.voters)
+  isSlowerThanEarlyCommit(): boolean {
+    const { settings, config } = this.#core
+    return settings.earlyCommit && isPairMajority(config.voters)
   }
 
   /** Sets `Message.fast`. From a follower it means "fast path enabled", and from a leader "fast path open". */
@@ -96,17 +85,16 @@ export class FastPath {
     else if (type === 'MsgApp' || type === 'MsgHeartbeat') message.fast = this.committer?.admission.isOpen ?? false
   }
 
-  /** Fast proposals, votes and offers count only in their own term. */
+  /** Fast proposals and votes count only in their own term. */
   isCurrent({ term }: Message): boolean {
     return term === this.#core.term
   }
 
-  /** Handles a `MsgFastProp`, `MsgFastVote` or `MsgFastOffer`. */
+  /** Handles a `MsgFastProp` or `MsgFastVote`. */
   step(message: Message): DropReason | undefined {
     const { state } = this.#core
     if (!this.isCurrent(message)) return undefined
     if (message.type === 'MsgFastVote') this.committer?.onVotes(message)
-    else if (message.type === 'MsgFastOffer') this.offerReceiver.onOffer(message.index)
     else if (state.role !== 'leader') this.proposer?.onProposal(message.index, message.entries)
     else if (this.committer !== undefined) return this.committer.onProposal(message)
     else return state.propose(message.entries)

@@ -22,12 +22,6 @@ export interface FastPathOptions {
    * member is near.
    */
   readonly isNear?: ((id: MemberId) => boolean) | undefined
-  /**
-   * True if all members understand offers, which let a follower commit an entry before the leader does (see
-   * `early-commit.ts`). A group of two or three voters then uses offers instead of slots. If unset, slots are always
-   * used.
-   */
-  readonly supportsOffers?: (() => boolean) | undefined
 }
 
 /** Returns the id of `data`, or undefined if it is not eligible for the fast path. */
@@ -35,7 +29,7 @@ export function entryIdIfEligible({ maxEntryBytes, idOf }: FastPathOptions, data
   return data.length > 0 && data.length <= maxEntryBytes ? idOf(data) : undefined
 }
 
-/** False if no proposal is small enough for a slot, which leaves only early commit. A proposal's id alone exceeds one byte. */
+/** False if no proposal is small enough for a slot. A proposal's id alone exceeds one byte. */
 export function admitsSlots({ maxEntryBytes }: Pick<FastPathOptions, 'maxEntryBytes'>): boolean {
   return maxEntryBytes > 1
 }
@@ -63,14 +57,24 @@ export function checkFastPathOptions(options: FastPathOptions): void {
  * Why a leader keeps the fast path closed.
  *
  * - `starting`: the leader's first entry is not committed yet.
- * - `members`: a member has the fast path disabled or, with slots, has not responded in this term.
- * - `noSlots`: the group cannot use early commit, and the options admit no slots.
+ * - `members`: a member has the fast path disabled or has not responded in this term.
+ * - `earlyCommit`: the group has two or three voters, for which early commit is faster.
+ * - `noSlots`: the options admit no slots.
  * - `quorum`: too few voters are responding.
  * - `near`: a majority is close to the leader.
  * - `contention`: recent proposals were mostly not committed by votes.
  */
 export type GateReason =
-  'starting' | 'transfer' | 'confChange' | 'members' | 'noSlots' | 'quorum' | 'near' | 'load' | 'contention'
+  | 'starting'
+  | 'transfer'
+  | 'confChange'
+  | 'members'
+  | 'earlyCommit'
+  | 'noSlots'
+  | 'quorum'
+  | 'near'
+  | 'load'
+  | 'contention'
 
 /**
  * `leader`: the leader has closed the fast path, and its own status gives the reason. `cooling`: this member is backing
@@ -81,12 +85,12 @@ export type ClosedReason = GateReason | 'off' | 'noLeader' | 'leader' | 'learner
 /** Counters since this member started. */
 export interface FastCounters {
   /**
-   * Proposals made by this member as a follower. `fast`: the proposal got its slot, or was sent while the leader made
-   * offers. `dropped`: the term ended before the outcome was known.
+   * Proposals made by this member as a follower. `fast`: the proposal got its slot.
+   * `dropped`: the term ended before the outcome was known.
    */
   readonly proposals: Record<'fast' | 'classic' | 'lostSlot' | 'dropped', number>
   readonly votes: Record<'cast' | 'repeated' | 'occupied' | 'notReady', number>
-  /** Entries that this member committed by votes as leader, or from offers as follower. */
+  /** Entries that this member committed by votes as leader. */
   commits: number
   readonly closed: Record<GateReason, number>
   readonly recovered: Record<'decided' | 'voted', number>
@@ -104,6 +108,7 @@ export function newFastCounters(): FastCounters {
       transfer: 0,
       confChange: 0,
       members: 0,
+      earlyCommit: 0,
       noSlots: 0,
       quorum: 0,
       near: 0,

@@ -36,9 +36,10 @@ export class Proposer {
   get closedReason(): ClosedReason | undefined {
     const { id, leader, config } = this.#core
     if (leader === noMember) return 'noLeader'
+    if (this.#core.fast.isSlowerThanEarlyCommit()) return 'earlyCommit'
     if (!this.leaderIsOpen) return 'leader'
     if (!config.isVoter(id)) return 'learner'
-    return this.#cooldownTicksLeft > 0 && !this.#core.fast.usesEarlyCommit() ? 'cooling' : undefined
+    return this.#cooldownTicksLeft > 0 ? 'cooling' : undefined
   }
 
   reset(): void {
@@ -55,10 +56,6 @@ export class Proposer {
   /** Proposes all of `entries` into slots. Returns false if they must be forwarded to the leader instead. */
   tryPropose(entries: readonly Entry[]): boolean {
     const core = this.#core
-    if (core.fast.usesEarlyCommit()) {
-      this.#counters.proposals[this.closedReason === undefined ? 'fast' : 'classic'] += entries.length
-      return false
-    }
     const first = Math.max(core.log.lastIndex, this.#highSlot) + 1
     if (!this.#mayPropose(first, entries)) {
       this.#counters.proposals.classic += entries.length

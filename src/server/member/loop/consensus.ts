@@ -28,6 +28,7 @@ import { lastOf } from '../../../base/last-of.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
 import { totalDataBytes } from '../../../consensus/raft/entry.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
+import { quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
 import type { ProposeResult, Ready, Role } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import { type Call, type CommandRequest, toPromise } from '../../../protocols/api/calls/member-port.ts'
@@ -203,7 +204,7 @@ export class Consensus {
   /** Asks for a read index that no read waits for. See `LinearizableReads.takeLatestIndex`. */
   probeQuorum(): void {
     if (this.#stopped || this.leader === 0n) return
-    this.#node.readIndex(this.#options.reads.newContext())
+    this.#node.readIndex(this.#options.reads.newContext() + quorumCheckSuffix)
     this.#schedule()
   }
 
@@ -333,7 +334,8 @@ export class Consensus {
       if (this.#early.length < maxEarlyMessages) this.#early.push(message)
       return
     }
-    if (message.type === 'MsgHeartbeatResp' || message.type === 'MsgAppResp')
+    // A follower receives copies of acknowledgements.
+    if (message.type === 'MsgHeartbeatResp' || (message.type === 'MsgAppResp' && this.role === 'leader'))
       this.#respondedMs.set(message.from, this.#options.nowMs())
     if (this.isLogFull && message.entries.length > 0) return
     if (message.type === 'MsgApp' && !this.#isHalted && this.catchUp.hold(message)) return
@@ -468,6 +470,10 @@ export class Consensus {
   /** The time since the member last responded to this one as its leader. */
   silentMs(id: bigint): number {
     return this.#options.nowMs() - (this.#respondedMs.get(id) ?? Number.NEGATIVE_INFINITY)
+  }
+
+  earlyCommitStatus(): ReturnType<RawNode['earlyCommitStatus']> {
+    return this.#node.earlyCommitStatus()
   }
 
   fastStatus(): ReturnType<RawNode['fastStatus']> {

@@ -8,9 +8,14 @@ interface Heard {
   readonly reason: string | undefined
 }
 
-function setUp() {
+function setUp({ overlapsRounds = false } = {}) {
   const later: (() => void)[] = []
-  const reads = new LinearizableReads({ timeoutMs: 7_000, contextPrefix: 'm', soon: (next) => later.push(next) })
+  const reads = new LinearizableReads({
+    timeoutMs: 7_000,
+    contextPrefix: 'm',
+    soon: (next) => later.push(next),
+    overlapsRounds,
+  })
   const finished: Heard[] = []
   const add = (name: string, nowMs = 0) => reads.add((error) => finished.push({ name, reason: error?.reason }), nowMs)
   const startRound = (nowMs = 0): string => {
@@ -21,7 +26,7 @@ function setUp() {
   return { reads, finished, add, startRound, later }
 }
 
-test('reads that arrive while a round is in flight share the next round', () => {
+test('without overlap, reads that arrive while a round is in flight share the next round', () => {
   const { reads, finished, add, startRound } = setUp()
   add('a')
   const first = startRound()
@@ -39,6 +44,37 @@ test('reads that arrive while a round is in flight share the next round', () => 
     finished.map(({ name }) => name),
     ['a', 'b', 'c'],
   )
+})
+
+test('up to four rounds are in flight, and a response serves its own round and the earlier ones', () => {
+  const { reads, finished, add, startRound } = setUp({ overlapsRounds: true })
+  const [first = '', second = '', third = ''] = ['a', 'b', 'c', 'd'].map((name) => {
+    add(name)
+    return startRound()
+  })
+  add('e')
+  assert.deepEqual([reads.needsRound, reads.count], [false, 5])
+  const respond = (context: string, index: number): string[] => {
+    reads.onReadState({ context, index })
+    reads.release(5)
+    return finished.splice(0).map(({ name }) => name)
+  }
+  assert.deepEqual(respond(second, 5), ['a', 'b'])
+  assert.deepEqual(respond(first, 4), [])
+  assert.deepEqual(respond(third, 4), ['c'])
+  assert.equal(reads.needsRound, true)
+})
+
+test('when several rounds are lost, only the newest is sent again', () => {
+  const { reads, finished, add, startRound } = setUp({ overlapsRounds: true })
+  add('a')
+  startRound(0)
+  add('b')
+  const context = startRound(100)
+  assert.deepEqual([reads.onTick(499), reads.onTick(500), reads.onTick(600)], [undefined, context, undefined])
+  reads.onReadState({ context, index: 1 })
+  reads.release(1)
+  assert.equal(finished.length, 2)
 })
 
 test('a read waits until its index is applied', () => {

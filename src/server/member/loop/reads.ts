@@ -1,13 +1,14 @@
 /**
  * Linearizable reads (Raft thesis 6.4). A read can be served from local state once everything that was committed when
- * it arrived has been applied. One read index request to the leader serves all reads queued before it was sent. Reads
- * that arrive while it is in flight share the next request.
+ * it arrived has been applied. One read index request to the leader serves all reads queued before it was sent.
+ *
+ * Such a *round* cannot serve a read that arrives while it is in flight, so several rounds overlap. Beyond their limit,
+ * reads wait, and share the next round.
  *
  * Quorum checks have rounds of their own, because with early commit a round of reads can wait for a follower's disk.
  */
-import { assert } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
+import { isQuorumCheck, quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call } from '../../../protocols/api/calls/member-port.ts'
@@ -42,11 +43,20 @@ interface Round {
   attempts: number
 }
 
-/** Has at most one round in flight. */
 interface Lane {
   readonly contextSuffix: string
   queued: PendingRead[]
-  round: Round | undefined
+  /** The rounds in flight, the oldest first. */
+  readonly rounds: Round[]
+}
+
+interface ReadsOptions {
+  readonly timeoutMs: number
+  readonly contextPrefix: string
+  /** Runs a callback in the next event loop iteration. */
+  readonly soon: (next: () => void) => void
+  /** If false, a read that arrives during a round waits for two round trips. Default false. */
+  readonly overlapsRounds?: boolean
 }
 
 /** Reads that have their read index and are waiting for it to be applied. */
@@ -54,6 +64,9 @@ interface ConfirmedReads {
   readonly index: number
   waiting: readonly PendingRead[]
 }
+
+/** Each round costs messages, so a flood of reads must not start one in every event loop iteration. */
+const overlappingRoundsMax = 4
 
 /** As in etcd, a round without a response is retried after this long. */
 const retryMs = 500
@@ -65,9 +78,10 @@ export class LinearizableReads {
   readonly #timeoutMs: number
   readonly #contextPrefix: string
   readonly #soon: (next: () => void) => void
+  readonly #roundsMax: number
   #rounds = 0
-  readonly #reads: Lane = { contextSuffix: '', queued: [], round: undefined }
-  readonly #quorumChecks: Lane = { contextSuffix: quorumCheckSuffix, queued: [], round: undefined }
+  readonly #reads: Lane = { contextSuffix: '', queued: [], rounds: [] }
+  readonly #quorumChecks: Lane = { contextSuffix: quorumCheckSuffix, queued: [], rounds: [] }
   readonly #lanes = [this.#quorumChecks, this.#reads]
   /** Sorted by ascending index. */
   #confirmed: ConfirmedReads[] = []
@@ -78,8 +92,8 @@ export class LinearizableReads {
   slow = 0
   failed = 0
 
-  /** @param options.soon runs a callback in the next event loop iteration */
-  constructor(options: { timeoutMs: number; contextPrefix: string; soon: (next: () => void) => void }) {
+  constructor(options: ReadsOptions) {
+    this.#roundsMax = options.overlapsRounds ? overlappingRoundsMax : 1
     this.#timeoutMs = options.timeoutMs
     this.#soon = options.soon
     this.#contextPrefix = options.contextPrefix
@@ -87,14 +101,22 @@ export class LinearizableReads {
 
   get count(): number {
     let count = 0
-    for (const { queued, round } of this.#lanes) count += queued.length + (round?.waiting.length ?? 0)
+    for (const { queued, rounds } of this.#lanes) {
+      count += queued.length
+      for (const { waiting } of rounds) count += waiting.length
+    }
     for (const { waiting } of this.#confirmed) count += waiting.length
     return count
   }
 
-  /** True if reads are queued, and no round is in flight. */
+  /** True if reads are queued, and another round may start. */
   get needsRound(): boolean {
-    return this.#lanes.some(needsRound)
+    return this.#findWaitingLane() !== undefined
+  }
+
+  #findWaitingLane(): Lane | undefined {
+    for (const lane of this.#lanes) if (lane.queued.length > 0 && lane.rounds.length < this.#roundsMax) return lane
+    return undefined
   }
 
   add(
@@ -108,16 +130,14 @@ export class LinearizableReads {
     lane.queued.push({ finish, untilMs: Math.min(deadlineMs, lastMs), timeoutReason, span, call })
   }
 
-  /**
-   * Starts a round and returns its read index context. Returns undefined if a round is in flight or no reads are
-   * queued.
-   */
+  /** Starts a round and returns its read index context. Returns undefined unless `needsRound`. */
   nextRound(nowMs: number): string | undefined {
-    const lane = this.#lanes.find(needsRound)
+    const lane = this.#findWaitingLane()
     if (lane === undefined) return undefined
-    lane.round = { context: this.newContext() + lane.contextSuffix, waiting: lane.queued, sentMs: nowMs, attempts: 1 }
+    const context = this.newContext() + lane.contextSuffix
+    lane.rounds.push({ context, waiting: lane.queued, sentMs: nowMs, attempts: 1 })
     lane.queued = []
-    return lane.round.context
+    return context
   }
 
   newContext(): string {
@@ -133,22 +153,22 @@ export class LinearizableReads {
 
   onReadState(state: ReadState): void {
     this.#latestIndex = state.index
-    const check = this.#quorumChecks.round
-    if (check?.context === state.context) {
-      this.#quorumChecks.round = undefined
-      for (const { finish } of check.waiting) finish(undefined, undefined)
+    if (isQuorumCheck(state.context)) {
+      for (const { waiting } of takeThrough(this.#quorumChecks, state.context)) {
+        for (const { finish } of waiting) finish(undefined, undefined)
+      }
+      return
     }
-    if (this.#reads.round?.context !== state.context) return
-    const last = this.#confirmed.at(-1)
-    assert(last === undefined || last.index <= state.index, 'the read index never decreases', last?.index, state.index)
-    const { waiting, attempts } = this.#reads.round
-    for (const { span } of waiting) {
-      span?.set('keelson.reads', waiting.length)
-      span?.set('keelson.raft.read_index', state.index)
-      span?.set('keelson.rounds', attempts)
+    // Keeps the queue sorted. Each index is committed, so waiting for an earlier round's is safe.
+    const index = Math.max(state.index, this.#confirmed.at(-1)?.index ?? 0)
+    for (const { waiting, attempts } of takeThrough(this.#reads, state.context)) {
+      for (const { span } of waiting) {
+        span?.set('keelson.reads', waiting.length)
+        span?.set('keelson.raft.read_index', state.index)
+        span?.set('keelson.rounds', attempts)
+      }
+      this.#confirmed.push({ index, waiting })
     }
-    this.#confirmed.push({ index: state.index, waiting })
-    this.#reads.round = undefined
   }
 
   /**
@@ -184,16 +204,16 @@ export class LinearizableReads {
   /** Fails expired reads. Returns the context to resend if the response seems to be lost. */
   onTick(nowMs: number): string | undefined {
     this.#failSome(({ untilMs, timeoutReason }) => (nowMs <= untilMs ? undefined : new RequestError(timeoutReason)))
-    const round = this.#findOldestRound()
-    if (round === undefined || nowMs - round.sentMs < retryMs) return undefined
-    round.sentMs = nowMs
-    round.attempts++
+    const sentMs = ({ rounds }: Lane): number => rounds[0]?.sentMs ?? Number.POSITIVE_INFINITY
+    const lane = sentMs(this.#quorumChecks) <= sentMs(this.#reads) ? this.#quorumChecks : this.#reads
+    if (nowMs - sentMs(lane) < retryMs) return undefined
+    for (const round of lane.rounds) {
+      round.sentMs = nowMs
+      round.attempts++
+    }
     this.slow++
-    return round.context
-  }
-
-  #findOldestRound(): Round | undefined {
-    return this.#lanes.flatMap(({ round }) => round ?? []).sort((a, b) => a.sentMs - b.sentMs)[0]
+    // The response to the newest round serves them all.
+    return lane.rounds.at(-1)?.context
   }
 
   /** Fails the clients' reads for which `findError` returns an error. */
@@ -210,7 +230,7 @@ export class LinearizableReads {
     }
     for (const lane of this.#lanes) lane.queued = lane.queued.filter(keep)
     for (const confirmed of this.#confirmed) confirmed.waiting = confirmed.waiting.filter(keep)
-    for (const { round } of this.#lanes) if (round !== undefined) round.waiting = round.waiting.filter(keep)
+    for (const { rounds } of this.#lanes) for (const round of rounds) round.waiting = round.waiting.filter(keep)
     this.failed += failures.length
     for (const [finish, error] of failures) finish(error, undefined)
   }
@@ -230,14 +250,14 @@ export class LinearizableReads {
   }
 }
 
-function needsRound({ round, queued }: Lane): boolean {
-  return round === undefined && queued.length > 0
+/** Removes the round with this context, and the earlier ones. It was sent after all their reads had begun, so it serves them too. */
+function takeThrough({ rounds }: Lane, context: string): Round[] {
+  return rounds.splice(0, rounds.findIndex((round) => round.context === context) + 1)
 }
 
 /** Empties the lane, and returns its reads, the oldest first. */
 function takeAll(lane: Lane): PendingRead[] {
-  const reads = [...(lane.round?.waiting ?? []), ...lane.queued]
-  lane.round = undefined
+  const reads = [...lane.rounds.splice(0).flatMap(({ waiting }) => waiting), ...lane.queued]
   lane.queued = []
   return reads
 }

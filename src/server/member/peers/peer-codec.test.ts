@@ -63,6 +63,8 @@ const message = fc
     index: count,
     entries: fc.array(fc.oneof(entry, marked), { maxLength: 5 }),
     commit: count,
+    stored: count,
+    listeners: fc.array(id, { maxLength: 3 }),
     snapshot: fc.option(fc.record({ index: count, term: count, confState, data: bytes }, plain), { nil: undefined }),
     reject: fc.boolean(),
     rejectHint: count,

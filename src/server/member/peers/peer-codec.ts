@@ -41,6 +41,8 @@ export const peerCodec = {
     message.index = wire.index
     message.entries = wire.entries.length === 0 ? noEntries : wire.entries.map(fromWireEntry)
     message.commit = wire.commit
+    message.stored = wire.stored
+    if (wire.listeners.length > 0) message.listeners = wire.listeners
     message.reject = wire.reject
     message.rejectHint = wire.rejectHint
     message.context = wire.context
@@ -54,7 +56,7 @@ export const peerCodec = {
 }
 
 function toWire(message: TracedMessage): RaftMessageInit {
-  const { entries, snapshot, traces, votes, slots } = message
+  const { entries, snapshot, traces, votes, slots, listeners } = message
   return {
     type: wireTypes[message.type],
     to: message.to,
@@ -64,6 +66,8 @@ function toWire(message: TracedMessage): RaftMessageInit {
     index: message.index,
     entries: entries.length === 0 ? undefined : entries.map(wireEntry),
     commit: message.commit,
+    stored: message.stored,
+    listeners: listeners.length === 0 ? undefined : listeners,
     reject: message.reject,
     rejectHint: message.rejectHint,
     context: message.context,

@@ -7,6 +7,7 @@
  * are unaware of this and commit as usual.
  */
 
+import { takeWhile } from '../../../base/take-while.ts'
 import { voterSets } from '../../../consensus/raft/configuration.ts'
 import { EarlyCommitLeader } from '../../../consensus/raft/early-commit.ts'
 import { type Index, isConfChange } from '../../../consensus/raft/entry.ts'
@@ -26,6 +27,7 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
   readonly #sent = new Map<RegionId, { readonly last: Index; commit: Index }>()
   /** For each read context, the value of `lastIndex` when the read arrived. */
   readonly #reads = new Map<string, Index>()
+  readonly #heldResponses: { readonly index: Index; readonly respond: (index: Index) => void }[] = []
 
   constructor(leader: RawNode, store: GlobalStore) {
     super({
@@ -44,7 +46,8 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
 
   /** Returns true if the message must be sent as a decisive append, once all writes so far are durable. */
   tryOffer({ type, term, from, to, index, entries, commit }: Message): boolean {
-    if (type !== 'MsgApp' || term !== this.term || entries.length === 0 || !this.mayOffer(from, to)) return false
+    if (type !== 'MsgApp' || term !== this.term || entries.length === 0) return false
+    if (!this.isSettled() || !this.areMajority(from, to)) return false
     const last = index + entries.length
     this.onOffered(last)
     this.#sent.set(to, { last, commit })
@@ -67,11 +70,21 @@ export class RegionEarlyCommitLeader extends EarlyCommitLeader {
     this.#reads.set(context, this.lastIndex)
   }
 
-  /** Delays the response to a read that the core has confirmed, until the entries offered before it are committed. */
+  /**
+   * Delays the response to a read that the core has confirmed, until the entries offered before it are committed. An
+   * offered entry can still be lost, and a reader would then wait for an index that the next leader's log may not reach.
+   * If the term ends first, `respond` is never called and the reader retries.
+   */
   holdReadResponse({ index, context }: ReadState, respond: (index: Index) => void): void {
     if (isQuorumCheck(context)) respond(index)
-    else this.holdUntilCommitted(Math.max(index, this.#reads.get(context) ?? this.lastIndex), respond)
+    else this.#heldResponses.push({ index: Math.max(index, this.#reads.get(context) ?? this.lastIndex), respond })
     this.#reads.delete(context)
+  }
+
+  releaseReadResponses(): void {
+    if (this.#heldResponses.length === 0) return
+    const committed = this.view.committed()
+    for (const { index, respond } of takeWhile(this.#heldResponses, (held) => held.index <= committed)) respond(index)
   }
 }
 

@@ -4,20 +4,28 @@
  */
 import type { Machine } from '../machine.ts'
 import type { World } from '../world.ts'
-import { Client, kv, lease } from './client.ts'
+import { Client, catchCallFailed, kv, lease } from './client.ts'
 
 const deadlineMs = 300
 
 export async function probeLaggingLeader(world: World): Promise<void> {
-  if (world.profile.fastPath === 0) return
+  if (world.profile.earlyCommit === 0) return
   const client = new Client(world, 'early prober')
-  await client.repeat(() => client.random.pick([readAfterWrite, queryRevokedLease])(client))
+  await client.repeat(() => client.random.pick([readAfterWrite, readDuringRead, queryRevokedLease])(client))
 }
 
 /** `Client` checks the revision of the read. */
 async function readAfterWrite(client: Client): Promise<void> {
   await client.call(kv.put, { key: 'news' }, { deadlineMs })
   await client.call(kv.range, { key: 'news' }, { deadlineMs })
+}
+
+/** The round of the first read may still be in flight when the second begins, with an index from before the write. */
+async function readDuringRead(client: Client): Promise<void> {
+  const at = client.random.pick(client.world.machines)
+  const read = () => client.call(kv.range, { key: 'news' }, { at, deadlineMs: 10 * deadlineMs })
+  const readAfterWrite = client.call(kv.put, { key: 'news' }, { deadlineMs }).then(read)
+  await Promise.all([read(), readAfterWrite].map(catchCallFailed))
 }
 
 async function queryRevokedLease(client: Client): Promise<void> {

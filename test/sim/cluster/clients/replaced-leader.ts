@@ -28,13 +28,14 @@ async function renew(client: Client, at: Machine): Promise<void> {
   if (renewed.ttl > 0) checkSuccessor(client.world, renewed, requestedMs)
 }
 
-/** Queries the old leader for a lease and a revision that it may not know yet. `Client` checks the revision. */
+/** Queries the old leader and its followers for a lease and a revision that they may not know yet. `Client` checks the revision. */
 async function probeForStaleState(client: Client, { leader, old }: Record<'leader' | 'old', Machine>): Promise<void> {
   const { id } = await client.call(lease.leaseGrant, { ttl: 2 }, { at: leader, deadlineMs })
   await client.call(kv.put, { key: 'news' }, { at: leader, deadlineMs })
+  const behind = client.world.machines.filter(({ member }) => member?.raftTerm === old.member?.raftTerm)
   const [{ ttl }] = await Promise.all([
     client.call(lease.leaseTimeToLive, { id }, { at: old, deadlineMs }),
-    catchCallFailed(client.call(kv.range, { key: 'news' }, { at: old, deadlineMs })),
+    ...behind.map((at) => catchCallFailed(client.call(kv.range, { key: 'news' }, { at, deadlineMs }))),
   ])
   if (ttl < 0)
     client.world.runLog.fail(
