@@ -5,12 +5,16 @@ import { decodeCbor, isCbor } from './cbor.ts'
 import { isJsonDocument, prettyJson } from './json.ts'
 import { tryDecodeKubernetes } from './kubernetes.ts'
 
-export type View = 'Kubernetes' | 'CBOR' | 'Encrypted' | 'JSON' | 'Text' | 'Hex'
+export type View = 'Kubernetes' | 'CBOR' | 'Encrypted' | 'Compressed' | 'JSON' | 'Text' | 'Hex'
 
 const byteOrderMark = encodeText('\ufeff')
 
 /** The prefix that kube-apiserver's encryption at rest adds: provider, version and key name. */
 const encryptionPrefix = /^k8s:enc:([\w-]+):(v\d+):([^:]{0,256}):/
+
+/** The start of an object that kube-apiserver has compressed (`--storage-compression-config`). */
+const compressionPrefix = '\0k8s'
+const compressedNote = 'Compressed by the Kubernetes API server. Read the object with kubectl.'
 
 export function stripBom(value: Bytes): Bytes {
   return value.startsWith(byteOrderMark) ? value.slice(byteOrderMark.length) : value
@@ -29,6 +33,7 @@ export function listViews(...values: Bytes[]): readonly [View, ...View[]] {
   if (filled.every((value) => tryDecodeKubernetes(value) !== undefined)) return ['Kubernetes', 'Text', 'Hex']
   if (filled.every(isCbor)) return ['CBOR', 'Text', 'Hex']
   if (filled.every((value) => encryptionPrefix.test(value))) return ['Encrypted', 'Hex']
+  if (filled.every((value) => value.startsWith(compressionPrefix))) return ['Compressed', 'Hex']
   if (filled.map(stripBom).every(isJsonDocument)) return ['JSON', 'Text', 'Hex']
   return filled.some(looksBinary) ? ['Hex', 'Text'] : ['Text', 'Hex']
 }
@@ -56,6 +61,7 @@ function describeEncrypted(value: Bytes): string {
 export function describeKubernetesValue(key: Bytes, value: Bytes): string | undefined {
   if (value.startsWith('k8s\0')) return 'a Kubernetes object in protobuf'
   if (value.startsWith('k8s:enc:')) return 'an encrypted Kubernetes object'
+  if (value.startsWith(compressionPrefix)) return 'a compressed Kubernetes object'
   if (isCbor(value)) return 'CBOR, in which Kubernetes stores custom resources'
   const fields = isJsonDocument(value) ? JSON.parse(value) : {}
   const isStored = key.startsWith('/registry/') || fields.metadata?.uid !== undefined
@@ -68,6 +74,7 @@ export function renderView(value: Bytes, view: View): string {
   if (view === 'Kubernetes') return stringify(tryDecodeKubernetes(value), { lineWidth: 0 }).trimEnd()
   if (view === 'CBOR') return renderCbor(value)
   if (view === 'Encrypted') return describeEncrypted(value)
+  if (view === 'Compressed') return `${compressedNote}\nStored size: ${value.length} bytes`
   if (view === 'Hex') return hexDump(value)
   return displayText(view === 'JSON' ? prettyJson(stripBom(value)) : value)
 }
