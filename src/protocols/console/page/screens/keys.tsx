@@ -35,6 +35,7 @@ import { openDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
 import { Checkbox, Field, type FormValues, NavigationForm } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
+import { Pager } from '../ui/pager.tsx'
 import { Badge, Button, Card, type ChildrenProps, Empty, Facts, Heading, KeyText, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
@@ -91,6 +92,8 @@ function sizeOf({ deleted, folder, keys, bytes }: TreeEntry) {
 
 function FolderPanel({ place, from }: { place: TreeLocation; from: string | undefined }) {
   const { path, revision } = place
+  const pageUrl = (start: string | undefined) =>
+    urlAtSameRevision(place, path, { as: path === '' || path.endsWith('/') ? undefined : 'prefix', from: start })
   const columns = {
     Name: (entry: TreeEntry) => (
       <a href={entryUrl(place, entry)}>
@@ -118,13 +121,7 @@ function FolderPanel({ place, from }: { place: TreeLocation; from: string | unde
         {({ entries = [], next }) => (
           <>
             <Table label="Folder" rows={entries} empty="There are no keys here." columns={columns} />
-            {next && (
-              <div class="more">
-                <a class="button" href={urlAtSameRevision(place, path, { from: next })}>
-                  Next page
-                </a>
-              </div>
-            )}
+            <Pager first={from && pageUrl(undefined)} next={next && pageUrl(next)} />
           </>
         )}
       </Loaded>
