@@ -2,7 +2,18 @@
 
 const explanations: readonly (readonly [RegExp, string])[] = [
   [/^permission denied$/, 'Permission denied.'],
-  [/^mvcc: required revision has been compacted$/, 'This revision has been compacted. Choose a later one.'],
+  [
+    /^mvcc: required revision has been compacted$/,
+    'A compaction has removed this revision. The Keys screen shows the revisions that remain, and older values are only in backups.',
+  ],
+  [
+    /^requested lease not found$/,
+    'This lease does not exist. It may have expired or been revoked. The Leases screen lists the current ones.',
+  ],
+  [
+    /^request is too large$/,
+    'The request exceeds the size limit. Use a smaller value, or raise --max-request-bytes on the members.',
+  ],
   [/^mvcc: required revision is a future revision$/, 'This revision does not exist yet. Choose an earlier one.'],
   [
     /^mvcc: database space exceeded$/,

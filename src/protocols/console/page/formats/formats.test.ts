@@ -184,10 +184,11 @@ test('CBOR is decoded, and malformed CBOR is reported', () => {
 
 test('values that Kubernetes stores are recognized in every encoding', () => {
   const json = '{"apiVersion":"a/v1","kind":"Widget"}'
-  for (const value of [service('pb'), 'k8s:enc:kms:v2:vault:\xff', '\xd9\xd9\xf7\xa0', json]) {
+  for (const value of [service('pb'), 'k8s:enc:kms:v2:vault:\xff', '\0k8s\x01\xff', '\xd9\xd9\xf7\xa0', json]) {
     assert.notEqual(describeKubernetesValue('/registry/a', value), undefined)
   }
   assert.equal(describeKubernetesValue('/templates/a', json), undefined)
+  assert.match(renderView('\0k8s\x01', listViews('\0k8s\x01')[0]), /^Compressed by the Kubernetes API server/)
 })
 
 test('errors are shown without gRPC wrapping', () => {
@@ -195,7 +196,7 @@ test('errors are shown without gRPC wrapping', () => {
     describeError('rpc error: code = PermissionDenied desc = etcdserver: permission denied'),
     'Permission denied.',
   )
-  assert.equal(describeError('etcdserver: requested lease not found'), 'Requested lease not found')
+  assert.equal(describeError('etcdserver: key is not provided'), 'Key is not provided')
 })
 
 test('a lag is attributed to applying, the disk or the network', () => {

@@ -1,4 +1,5 @@
 /** Requests to the member that serves the page, and the current session. */
+import { Code } from '../../../../base/errors.ts'
 import { type ApiError, pageTokenHeader, routes, type Session, type StreamLine } from '../../messages.ts'
 import { Store } from '../ui/store.ts'
 
@@ -14,17 +15,35 @@ export function mustLogIn({ authEnabled, user }: Session): boolean {
   return authEnabled && user === undefined
 }
 
+/** A failed request, with its gRPC code. A request that got no response from the member has the code `Unavailable`. */
+export class RequestFailure extends Error {
+  readonly code: number
+
+  constructor(code: number, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.code = code
+  }
+}
+
 function unreachable(cause: unknown): never {
-  throw new Error('The member is not responding. Check that it is running and reachable.', { cause })
+  throw new RequestFailure(Code.Unavailable, 'The member is not responding. Check that it is running and reachable.', {
+    cause,
+  })
 }
 
 async function checkResponse(response: Response): Promise<Response> {
   if (response.ok) return response
   if (!response.headers.get('content-type')?.includes('json')) {
-    throw new Error(`HTTP ${response.status}: ${(await response.text()).slice(0, 300)}`)
+    // A proxy, such as `keelsonctl console`, responds with 502 if it loses the member.
+    const code = response.status >= 500 ? Code.Unavailable : Code.Unknown
+    throw new RequestFailure(
+      code,
+      `HTTP ${response.status}: ${(await response.text().catch(unreachable)).slice(0, 300)}`,
+    )
   }
-  const body: ApiError | { error: ApiError } = await response.json()
-  throw new Error('message' in body ? body.message : body.error.message)
+  const body: ApiError | { error: ApiError } = await response.json().catch(unreachable)
+  const { code, message } = 'message' in body ? body : body.error
+  throw new RequestFailure(code, message)
 }
 
 export async function loadSession(): Promise<void> {
@@ -46,7 +65,7 @@ async function post(route: string, request: object, signal: AbortSignal | null):
 }
 
 export async function call<T>(route: string, request: object = {}, signal?: AbortSignal): Promise<T> {
-  return (await post(route, request, signal ?? null)).json()
+  return (await post(route, request, signal ?? null)).json().catch(unreachable)
 }
 
 export async function* stream<T>(route: string, request: object, signal: AbortSignal): AsyncGenerator<T> {
