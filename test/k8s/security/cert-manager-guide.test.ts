@@ -56,7 +56,8 @@ const issueForShop = () =>
   manager.issue({ secretName: 'shop', commonName: 'shop', issuerRef: { name: 'keelson-client' } })
 
 async function install(mode: string, ...settings: readonly string[]): Promise<void> {
-  await release.install(common, `tls.peer.mode=${mode},tls.client.mode=${mode}`, ...settings)
+  const secret = mode === 'auto' ? [] : ['auth.users.shop.existingSecret=shop']
+  await release.install(common, ...secret, `tls.peer.mode=${mode},tls.client.mode=${mode}`, ...settings)
   await release.rolledOut()
   await waitForControllerCondition(release.plane, 'AccessSynced', /^Synced/)
 }
