@@ -261,6 +261,7 @@ metrics:
     namespace: '' # where Prometheus runs. The NetworkPolicy admits this namespace to the metrics ports
     release: '' # the Helm release of kube-prometheus-stack, which selects only objects with its name in the label `release`
   auto: false
+  jobName: '' # empty: keelson/NAMESPACE/NAME. Set it if that name contains `etcd`
   serviceMonitor:
     enabled: ''
     interval: 15s

@@ -87,6 +87,7 @@ test('the notes name what the monitoring still lacks', { skip }, async (t) => {
     policy: /^- the NetworkPolicy blocks Prometheus.*--set metrics\.prometheus\.namespace=/m,
     operator: /^- the cluster has no Prometheus Operator/m,
     disabled: /^- the release lacks the alert rules, because metrics\.prometheusRule\.enabled is false/m,
+    etcd: /^- .*etcd alerts select the job keelson\/\w+\/my-etcd.*--set metrics\.jobName=keelson\/\w+\/my-kv$/m,
     everything: /^To connect a Prometheus/m,
   }
   const rows = [
@@ -100,6 +101,8 @@ test('the notes name what the monitoring still lacks', { skip }, async (t) => {
     { set: 'metrics.prometheus.release=stack', want: ['policy'] },
     { set: `${stack},metrics.serviceMonitor.labels.release=old`, want: ['otherLabel'] },
     { set: `${stack},metrics.prometheusRule.enabled=false`, want: ['disabled'] },
+    { set: `${stack},fullnameOverride=my-etcd`, want: ['etcd'] },
+    { set: `${stack},fullnameOverride=my-etcd,metrics.jobName=store`, want: [] },
     { set: stack, apiVersions: [], want: ['operator'] },
   ]
   for (const { set, want, ...options } of rows) {

@@ -37,6 +37,39 @@ test('the rules are unchanged if the user chooses the job names', { skip }, asyn
     assert.deepEqual(await render(`metrics.serviceMonitor.${setting}`), rules(), setting)
 })
 
+test('metrics.jobName names the jobs of the monitors and of the rules', { skip }, async () => {
+  const set = 'metrics.auto=true,backup.archive.enabled=true,metrics.jobName=2027'
+  const text = await template(valuesFiles().get('default') ?? '', { set, apiVersions: ['monitoring.coreos.com/v1'] })
+  const jobs = ['2027', '2027-archive', '2027-controller']
+  const monitors = parseManifests(text).filter(({ kind }) => kind === 'ServiceMonitor')
+  const named = monitors.map((each) => at<{ relabelings: { replacement: string }[] }[]>(each, 'spec', 'endpoints')[0])
+  assert.deepEqual(named.map((endpoint) => endpoint?.relabelings[0]?.replacement).sort(), jobs)
+  for (const monitor of ['enabled=true', 'enabled=false']) {
+    const rendered = await render(set, `metrics.serviceMonitor.${monitor}`)
+    const selected = rendered.flatMap(({ expr }) => expr.match(/(?<=\bjob[=!]~?")[^"]+/g) ?? [])
+    assert.deepEqual([...new Set(selected)].sort(), jobs)
+  }
+  for (const name of ['a b', 'a-controller'])
+    await assert.rejects(render(`metrics.jobName=${name}`), /metrics.jobName is "a/)
+})
+
+test("the rules ignore the relabelings' labels of a pod or a node, and keep those of the release", {
+  skip,
+}, async () => {
+  const steps = [
+    { 'sourceLabels[0]': '__meta_kubernetes_pod_node_name', targetLabel: 'machine' },
+    { 'sourceLabels[0]': 'machine', targetLabel: 'row' },
+    { 'sourceLabels[0]': '__meta_kubernetes_pod_label_team', targetLabel: 'team' },
+    { replacement: 'production', targetLabel: 'env' },
+    { action: 'labelmap', regex: '__meta_kubernetes_pod_label_keelson_(.+)' },
+  ]
+  const settings = steps.flatMap((step, index) =>
+    Object.entries(step).map(([key, value]) => `metrics.serviceMonitor.relabelings[${index}].${key}=${value}`),
+  )
+  const lists = (await render(...settings)).flatMap(({ expr }) => expr.match(/nodename.*?node_name/g) ?? [])
+  assert.deepEqual([...new Set(lists)], ['nodename, machine, row, role, node_name'])
+})
+
 test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', { skip }, async () => {
   const urls = async (base: string) => {
     const rendered = await render(`metrics.prometheusRule.runbookBaseUrl=${base}`)

@@ -729,10 +729,10 @@ spec:
     - port: metrics
       path: /metrics
       interval: 15s
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: keelson/keelson/keelson
+          replacement: "keelson/keelson/keelson"
 ---
 # Source: keelson/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -759,10 +759,10 @@ spec:
     - port: http
       path: /metrics
       interval: 15s
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: keelson/keelson/keelson-controller
+          replacement: "keelson/keelson/keelson-controller"
 ---
 # Source: keelson/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -789,10 +789,10 @@ spec:
     - port: metrics
       path: /metrics
       interval: 15s
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: keelson/keelson/keelson-archive
+          replacement: "keelson/keelson/keelson-archive"
 ---
 # Source: keelson/templates/tests/cluster.yaml
 apiVersion: v1

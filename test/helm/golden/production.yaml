@@ -1147,10 +1147,10 @@ spec:
     - port: metrics
       path: /metrics
       interval: 15s
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: keelson/keelson/keelson
+          replacement: "keelson/keelson/keelson"
 ---
 # Source: keelson/templates/monitoring/servicemonitor.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -1178,10 +1178,10 @@ spec:
     - port: http
       path: /metrics
       interval: 15s
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: keelson/keelson/keelson-controller
+          replacement: "keelson/keelson/keelson-controller"
 ---
 # Source: keelson/templates/policy/scale-floor.yaml
 # `kubectl scale` sends a Scale object, which lacks the StatefulSet's labels, so the policy matches on names.

@@ -1,5 +1,7 @@
 # Recording rules and alerts for clusters whose scrape job name contains `keelson`. See docs/guides/monitoring.md for setup.
 # Alerts whose names start with etcd use the names, metrics and thresholds of etcd's alerts. Comments note any differences.
+# A cluster is the series that differ only in the labels of a pod and its node. If your targets have another such label, add it to
+# each list that has `nodename`. The chart does that for its own relabelings.
 # Give every series a job selector. The chart narrows these selectors to one release: see templates/monitoring/_rules.tpl.
 groups:
   - name: keelson-recording
@@ -44,10 +46,12 @@ groups:
       - alert: etcdMembersDown
         expr: >-
           max without (endpoint) (
-            sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"} == bool 0) > 0
+            sum without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+            (up{job=~".*keelson.*", job!~".*-(controller|archive)"} == bool 0) > 0
           or
             count without (To) (
-              sum without (instance, pod) (rate(etcd_network_peer_sent_failures_total{job=~".*keelson.*"}[2m])) > 0.01
+              sum without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+              (rate(etcd_network_peer_sent_failures_total{job=~".*keelson.*"}[2m])) > 0.01
             )
           ) > 0
         for: 20m
@@ -61,11 +65,16 @@ groups:
       # A pending pod is a member and not a target, so the member list also counts. If no target is left, the controller reports the loss.
       - alert: etcdInsufficientMembers
         expr: >-
-          (sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
-          <= count without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"}) / 2
-          or sum without (instance, pod) (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
-          <= max without (instance, pod) (sum without (Local, Remote) (etcd_network_known_peers{job=~".*keelson.*"})) / 2)
-          unless max without (instance, pod) (etcd_server_is_leader{job=~".*keelson.*"} == 1
+          (sum without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
+          <= count without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (up{job=~".*keelson.*", job!~".*-(controller|archive)"}) / 2
+          or sum without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (up{job=~".*keelson.*", job!~".*-(controller|archive)"})
+          <= max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (sum without (Local, Remote) (etcd_network_known_peers{job=~".*keelson.*"})) / 2)
+          unless max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (etcd_server_is_leader{job=~".*keelson.*"} == 1
           or (etcd_server_has_leader{job=~".*keelson.*"} == 1 and etcd_server_is_learner{job=~".*keelson.*"} == 0
           unless keelson_state_damaged_count{job=~".*keelson.*"} > 0 unless keelson_disk_silence_seconds{job=~".*keelson.*"} > 2))
           or (0 * label_replace(count by (namespace, job) (keelson_controller_quorum_margin{job=~".*keelson.*"} < 0
@@ -82,19 +91,23 @@ groups:
         expr: >-
           etcd_server_has_leader{job=~".*keelson.*"} == 0
           unless (time() - process_start_time_seconds{job=~".*keelson.*"} < 120
-          and ignoring (instance, pod) etcd_server_is_leader{job=~".*keelson.*"} == 1)
+          and ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          etcd_server_is_leader{job=~".*keelson.*"} == 1)
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: A member has no leader.
-          description: '{{ $labels.job }}: {{ $labels.instance }} has no leader, so its clients cannot write.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} has no leader, so its clients cannot write.'
           runbook_url: docs/runbooks.md#no-leader
       # Unlike etcd's alert, this one allows one change for each target that has gone, because a rolling upgrade transfers leadership.
       - alert: etcdHighNumberOfLeaderChanges
         expr: >-
-          max without (instance, pod) (increase(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
-          - (count without (instance, pod) (last_over_time(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
-          - count without (instance, pod) (etcd_server_leader_changes_seen_total{job=~".*keelson.*"})) >= 4
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (increase(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
+          - (count without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(etcd_server_leader_changes_seen_total{job=~".*keelson.*"}[15m]))
+          - count without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (etcd_server_leader_changes_seen_total{job=~".*keelson.*"})) >= 4
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -107,7 +120,7 @@ groups:
         labels: { severity: warning }
         annotations: &failing
           summary: Requests fail.
-          description: '{{ $labels.job }}: {{ $value }}% of {{ $labels.grpc_method }} requests fail on {{ $labels.instance }}.'
+          description: '{{ $labels.job }}: {{ $value }}% of {{ $labels.grpc_method }} requests fail on {{ or $labels.pod $labels.instance }}.'
           runbook_url: docs/runbooks.md#failed-requests
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: 100 * instance_method:grpc_server_failed:rate5m{job=~".*keelson.*"} / instance_method:grpc_server_handled:rate5m{job=~".*keelson.*"} > 5
@@ -121,7 +134,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Requests are slow.
-          description: '{{ $labels.job }}: {{ $labels.type }} p99 latency on {{ $labels.instance }} is {{ $value }} s.'
+          description: '{{ $labels.job }}: {{ $labels.type }} p99 latency on {{ or $labels.pod $labels.instance }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-requests
       - alert: etcdMemberCommunicationSlow
         expr: instance_peer:etcd_network_peer_round_trip_time_seconds:p99_5m{job=~".*keelson.*"} > 0.15
@@ -129,7 +142,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Peer communication is slow.
-          description: '{{ $labels.job }}: p99 round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value }} s.'
+          description: '{{ $labels.job }}: p99 round-trip time from {{ or $labels.pod $labels.instance }} to member {{ $labels.To }}{{ with printf "last_over_time(keelson_member_info{job=%q, member_id=%q}[1d])" $labels.job $labels.To | query }} ({{ first . | label "name" }}){{ end }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-requests
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*keelson.*"}[15m]) > 5
@@ -137,7 +150,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Proposals fail.
-          description: '{{ $labels.job }}: {{ $value }} proposals per second fail on {{ $labels.instance }}.'
+          description: '{{ $labels.job }}: {{ $value }} proposals per second fail on {{ or $labels.pod $labels.instance }}.'
           runbook_url: docs/runbooks.md#failed-requests
       - alert: etcdHighFsyncDurations
         expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m{job=~".*keelson.*"} > 0.5
@@ -145,7 +158,7 @@ groups:
         labels: { severity: warning }
         annotations: &fsync
           summary: WAL fsync is slow.
-          description: '{{ $labels.job }}: fsync p99 on {{ $labels.instance }} is {{ $value }} s.'
+          description: '{{ $labels.job }}: fsync p99 on {{ or $labels.pod $labels.instance }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-disk
       - alert: etcdHighFsyncDurations
         expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m{job=~".*keelson.*"} > 1
@@ -158,7 +171,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Storage engine writes are slow.
-          description: '{{ $labels.job }}: storage write p99 on {{ $labels.instance }} is {{ $value }} s.'
+          description: '{{ $labels.job }}: storage write p99 on {{ or $labels.pod $labels.instance }} is {{ $value }} s.'
           runbook_url: docs/runbooks.md#slow-disk
       # Keelson's quota applies to the size in use. etcd's alert uses the total file size.
       - alert: etcdDatabaseQuotaLowSpace
@@ -169,7 +182,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The database is close to its quota.
-          description: '{{ $labels.job }}: {{ $labels.instance }} uses {{ $value }}% of its quota. At 100% it rejects writes.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} uses {{ $value }}% of its quota. At 100% it rejects writes.'
           runbook_url: docs/runbooks.md#quota-nearly-full
       - alert: KeelsonHistoryCanStopWrites
         expr: >-
@@ -181,12 +194,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Old revisions can fill the store and stop its writes.
-          description: '{{ $labels.job }}: {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota or memory budget. Set --compact-to-fit=always to remove the oldest history in time.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} uses {{ $value | humanizePercentage }} of its quota or memory budget. Set --compact-to-fit=always to remove the oldest history in time.'
           runbook_url: docs/runbooks.md#history-can-stop-writes
       # All members report the same usage, so each prefix fires once for each of its limits.
       - alert: KeelsonPrefixQuotaNearlyFull
         expr: >-
-          max without (instance, pod) (
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (
           label_replace(keelson_quota_used_bytes{job=~".*keelson.*"} / keelson_quota_limit_bytes{job=~".*keelson.*"}, "limit", "bytes", "", "")
           or label_replace(keelson_quota_used_keys_count{job=~".*keelson.*"} / keelson_quota_limit_keys_count{job=~".*keelson.*"}, "limit", "keys", "", "")
           ) >= 0.8
@@ -200,19 +214,21 @@ groups:
       - alert: KeelsonMemoryHeadroomLow
         expr: >-
           keelson_memory_headroom_ratio{job=~".*keelson.*"} < 0.2
-          unless ignoring (instance, pod) 0 < max without (instance, pod) (keelson_compact_to_fit_current_values_ratio{job=~".*keelson.*"}) < 0.8
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          0 < max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_compact_to_fit_current_values_ratio{job=~".*keelson.*"}) < 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: The memory budget is nearly used up.
-          description: '{{ $labels.job }}: {{ $labels.instance }} has {{ $value | humanizePercentage }} left; at 0 it rejects writes.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} has {{ $value | humanizePercentage }} left; at 0 it rejects writes.'
           runbook_url: docs/runbooks.md#memory-nearly-full
       - alert: KeelsonConnectionLimitReached
         expr: increase(keelson_connections_rejected_total{job=~".*keelson.*"}[5m]) > 0
         labels: { severity: warning }
         annotations:
           summary: A member rejects new connections.
-          description: '{{ $labels.job }}: {{ $labels.instance }} has reached its limit of {{ $labels.kind }} connections.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} has reached its limit of {{ $labels.kind }} connections.'
           runbook_url: docs/runbooks.md#connection-limit-reached
       # With --compact-to-fit, growth matters only once the leader has found that it comes from the current values.
       - alert: etcdExcessiveDatabaseGrowth
@@ -221,13 +237,15 @@ groups:
           > (etcd_server_quota_backend_bytes{job=~".*keelson.*"} > 0)
           unless (
           keelson_compact_to_fit_enabled_count{job=~".*keelson.*"} == 1
-          unless ignoring (instance, pod) max without (instance, pod) (keelson_compact_to_fit_current_values_ratio{job=~".*keelson.*"}) >= 0.75
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_compact_to_fit_current_values_ratio{job=~".*keelson.*"}) >= 0.75
           )
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: The database will reach its quota within four hours.
-          description: '{{ $labels.job }}: {{ $labels.instance }} will reach its quota at the growth rate of the last four hours.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} will reach its quota at the growth rate of the last four hours.'
           runbook_url: docs/runbooks.md#quota-nearly-full
       - alert: etcdDatabaseHighFragmentationRatio
         expr: >-
@@ -238,7 +256,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: More than half of the database's disk space is unused.
-          description: '{{ $labels.job }}: {{ $value | humanizePercentage }} of the database files on {{ $labels.instance }} is in use.'
+          description: '{{ $labels.job }}: {{ $value | humanizePercentage }} of the database files on {{ or $labels.pod $labels.instance }} is in use.'
           runbook_url: docs/runbooks.md#unused-disk-space
 
   - name: keelson
@@ -247,26 +265,28 @@ groups:
       # The minutes need not be consecutive, because a member in a crash loop returns briefly.
       - alert: KeelsonMemberAway
         expr: >-
-          max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0
-          and count_over_time((max without (instance, pod, Local) (etcd_network_active_peers{job=~".*keelson.*"}) == 0)[20m:30s]) > 20
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, Local)
+          (etcd_network_active_peers{job=~".*keelson.*"}) == 0
+          and count_over_time((max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, Local)
+          (etcd_network_active_peers{job=~".*keelson.*"}) == 0)[20m:30s]) > 20
         labels: { severity: warning }
         annotations:
           summary: A member has been away for ten of the last twenty minutes.
-          description: '{{ $labels.job }}: no other member is connected to member {{ $labels.Remote }}.'
+          description: '{{ $labels.job }}: no other member is connected to member {{ $labels.Remote }}{{ with printf "last_over_time(keelson_member_info{job=%q, member_id=%q}[1d])" $labels.job $labels.Remote | query }} ({{ first . | label "name" }}){{ end }}.'
           runbook_url: docs/runbooks.md#member-down
       - alert: KeelsonAlarm
         expr: etcd_debugging_server_alarms{job=~".*keelson.*", alarm_type=~"NOSPACE|CORRUPT"} == 1
         labels: { severity: critical }
         annotations:
           summary: An alarm is active.
-          description: '{{ $labels.job }}: {{ $labels.alarm_type }} for member {{ $labels.server_id }}.'
+          description: '{{ $labels.job }}: {{ $labels.alarm_type }} for member {{ $labels.server_id }}{{ with printf "last_over_time(keelson_member_info{job=%q, member_id=%q}[1d])" $labels.job $labels.server_id | query }} ({{ first . | label "name" }}){{ end }}.'
           runbook_url: docs/runbooks.md#alarm-raised
       # If a scrape job is deleted, its series stay for five minutes. So only members that were scraped after the latest start of a
       # member count, and a reinstalled cluster is not compared with its predecessor.
       - alert: KeelsonSplitBrain
         expr: >-
           keelson_controller_split_brain{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
-          or count without (cluster_id) (count without (instance, pod, member_id, name, version)
+          or count without (cluster_id) (count without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, member_id, name, version)
           (keelson_member_info{job=~".*keelson.*"} unless timestamp(keelson_member_info{job=~".*keelson.*"})
           < on (namespace, job) group_left () max by (namespace, job) (process_start_time_seconds{job=~".*keelson.*"}))) > 1
         labels: { severity: critical }
@@ -280,19 +300,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A member has damaged data.
-          description: '{{ $labels.job }}: {{ $labels.instance }} found damage over 5 minutes ago, and has not repaired it.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} found damage over 5 minutes ago, and has not repaired it.'
           runbook_url: docs/runbooks.md#damaged-files
       # A new pod is a new instance, and may finish a repair before its first scrape. The last term compares it with its predecessor.
       - alert: KeelsonDamageRepaired
         expr: >-
           increase(keelson_repairs_total{job=~".*keelson.*"}[1h]) > 0
           or increase(keelson_log_repairs_total{job=~".*keelson.*"}[1h]) > 0
-          or keelson_repairs_total{job=~".*keelson.*"} - ignoring (instance) group_left ()
-          min without (instance) (min_over_time(keelson_repairs_total{job=~".*keelson.*", pod!=""}[1h])) > 0
+          or keelson_repairs_total{job=~".*keelson.*"}
+          - ignoring (instance, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          group_left ()
+          min without (instance, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (min_over_time(keelson_repairs_total{job=~".*keelson.*", pod!=""}[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: A member has repaired damaged files.
-          description: '{{ $labels.job }}: {{ $labels.instance }} repaired itself in the last hour. Check its disk.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} repaired itself in the last hour. Check its disk.'
           runbook_url: docs/runbooks.md#damaged-files
       - alert: KeelsonDataKept
         expr: sum without (kind) (keelson_kept_data_count{job=~".*keelson.*"}) > 0
@@ -300,7 +323,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A member keeps data that may hold writes that the cluster lacks.
-          description: '{{ $labels.job }}: {{ $labels.instance }} keeps data that only an operator deletes.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} keeps data that only an operator deletes.'
           runbook_url: docs/runbooks.md#kept-data
       # After this time the member transfers leadership, or its clients move to other members.
       - alert: KeelsonDiskStalled
@@ -309,7 +332,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: A disk is not responding.
-          description: '{{ $labels.job }}: no disk operation has completed on {{ $labels.instance }} for {{ $value | humanizeDuration }}.'
+          description: '{{ $labels.job }}: no disk operation has completed on {{ or $labels.pod $labels.instance }} for {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks.md#stalled-disk
       - alert: KeelsonMemberSick
         expr: keelson_member_sick_count{job=~".*keelson.*"} > 0
@@ -317,7 +340,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A member is stalled, cut off or slow.
-          description: '{{ $labels.job }}: {{ $labels.instance }} is {{ $labels.condition }}, and the cause is its {{ $labels.cause }}.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} is {{ $labels.condition }}, and the cause is its {{ $labels.cause }}.'
           runbook_url: docs/runbooks.md#sick-member
       - alert: KeelsonApplyBacklog
         expr: instance_queue:keelson_queue_depth:ratio{job=~".*keelson.*", queue=~"write-behind|apply-backlog"} > 0.8
@@ -325,7 +348,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Applying entries lags behind the Raft log.
-          description: '{{ $labels.job }}: the {{ $labels.queue }} queue on {{ $labels.instance }} is {{ $value | humanizePercentage }} full.'
+          description: '{{ $labels.job }}: the {{ $labels.queue }} queue on {{ or $labels.pod $labels.instance }} is {{ $value | humanizePercentage }} full.'
           runbook_url: docs/runbooks.md#slow-disk
       # Half of the default --heartbeat-interval.
       - alert: KeelsonEventLoopLag
@@ -334,7 +357,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Event loop lag is high.
-          description: '{{ $labels.job }}: event loop lag p99 on {{ $labels.instance }} is {{ $value }} s, which delays heartbeats.'
+          description: '{{ $labels.job }}: event loop lag p99 on {{ or $labels.pod $labels.instance }} is {{ $value }} s, which delays heartbeats.'
           runbook_url: docs/runbooks.md#slow-requests
       # Beyond --snapshot-catchup-entries (5000), the leader reads the entries from disk, or sends a snapshot.
       - alert: KeelsonMemberBehind
@@ -343,7 +366,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A follower is lagging.
-          description: '{{ $labels.job }}: member {{ $labels.To }} is {{ $value }} entries behind.'
+          description: '{{ $labels.job }}: member {{ $labels.To }}{{ with printf "last_over_time(keelson_member_info{job=%q, member_id=%q}[1d])" $labels.job $labels.To | query }} ({{ first . | label "name" }}){{ end }} is {{ $value }} entries behind.'
           runbook_url: docs/runbooks.md#member-behind
       - alert: KeelsonEngineStalls
         expr: >-
@@ -353,7 +376,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: RocksDB is stalling writes.
-          description: '{{ $labels.job }}: RocksDB compaction on {{ $labels.instance }} cannot keep up with writes.'
+          description: '{{ $labels.job }}: RocksDB compaction on {{ or $labels.pod $labels.instance }} cannot keep up with writes.'
           runbook_url: docs/runbooks.md#slow-disk
       - alert: KeelsonAuditLogFailing
         expr: >-
@@ -363,7 +386,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A member cannot write its audit log.
-          description: '{{ $labels.job }}: the audit log of {{ $labels.instance }} is slow or failing, so lines are dropped or requests are rejected.'
+          description: '{{ $labels.job }}: the audit log of {{ or $labels.pod $labels.instance }} is slow or failing, so lines are dropped or requests are rejected.'
           runbook_url: docs/runbooks.md#audit-log-failing
       - alert: KeelsonCertificateExpires
         expr: keelson_tls_certificate_not_after_seconds{job=~".*keelson.*"} - time() < 7 * 24 * 60 * 60
@@ -371,7 +394,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A certificate expires within a week.
-          description: '{{ $labels.job }}: {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          description: '{{ $labels.job }}: {{ $labels.file }} on {{ or $labels.pod $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           runbook_url: docs/runbooks.md#certificate-expiring
       - alert: KeelsonTlsFilesUnusable
         expr: keelson_tls_unusable_updates_count{job=~".*keelson.*"} > 0
@@ -379,17 +402,26 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Changed TLS files cannot be used.
-          description: '{{ $labels.job }}: {{ $labels.instance }} still uses its previous certificate, CAs and revocation list, and may not start again.'
+          description: '{{ $labels.job }}: {{ or $labels.pod $labels.instance }} still uses its previous certificate, CAs and revocation list, and may not start again.'
           runbook_url: docs/runbooks.md#tls-files-unusable
-      # Uses kube-state-metrics for the chart's CronJob. The schedule interval is the time from the last run to the next one.
-      # A suspended CronJob has no next run. The extra hour allows for a backup in progress.
+      # A suspended CronJob has no interval and no next run. The extra hour allows for a backup in progress. The second half uses
+      # kube-state-metrics, for a release whose controller is disabled or may not read the CronJob.
       - alert: KeelsonBackupStale
         expr: >-
-          time() - (kube_cronjob_status_last_successful_time{cronjob=~".*keelson.*-backup"}
+          (time() - (max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_controller_backup_last_success_timestamp_seconds{job=~".*keelson.*"}[2m])) > 0
+          or max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_controller_backup_enabled_timestamp_seconds{job=~".*keelson.*"}[2m])))
+          > 2 * max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_controller_backup_interval_seconds{job=~".*keelson.*"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, cronjob, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Hibernated", status="True"}[2m]))
+          or (time() - (kube_cronjob_status_last_successful_time{cronjob=~".*keelson.*-backup"}
           or kube_cronjob_created{cronjob=~".*keelson.*-backup"})
           > 2 * (kube_cronjob_next_schedule_time{cronjob=~".*keelson.*-backup"}
           - (kube_cronjob_status_last_schedule_time{cronjob=~".*keelson.*-backup"}
           or kube_cronjob_created{cronjob=~".*keelson.*-backup"}))
+          unless on (namespace, cronjob) last_over_time(keelson_controller_backup_interval_seconds{job=~".*keelson.*"}[2m]))
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -403,7 +435,8 @@ groups:
       - alert: KeelsonArchiveBehind
         expr: >-
           keelson_archive_lag_seconds{job=~".*keelson.*"} > 120 or up{job=~".*keelson.*-archive"} == 0
-          or (max without (instance, pod) (last_over_time(keelson_archive_lag_seconds{job=~".*keelson.*"}[1h]))
+          or (max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_archive_lag_seconds{job=~".*keelson.*"}[1h]))
           unless on (namespace, job) (keelson_archive_lag_seconds{job=~".*keelson.*"} or up{job=~".*keelson.*-archive"}))
         for: 2m
         labels: { severity: warning }
@@ -450,11 +483,14 @@ groups:
       # restart the wait at each return, so brief returns stop counting once the margin has been 0 for half of the last hour.
       - alert: KeelsonQuorumAtRisk
         expr: >-
-          last_over_time(min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          last_over_time(min without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_quorum_margin{job=~".*keelson.*"}
           and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)[2m:15s]) < 1
-          or (min_over_time(min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          or (min_over_time(min without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_quorum_margin{job=~".*keelson.*"}
           and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1)[4m:30s]) < 1
-          and count_over_time((min without (instance, pod) (keelson_controller_quorum_margin{job=~".*keelson.*"}
+          and count_over_time((min without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_quorum_margin{job=~".*keelson.*"}
           and keelson_controller_voters{job=~".*keelson.*"} > 2 and keelson_controller_lease_held{job=~".*keelson.*"} == 1) < 1)[1h:30s]) > 60)
         for: 10m
         labels: { severity: critical }
@@ -468,7 +504,7 @@ groups:
           keelson_controller_quorum_margin{job=~".*keelson.*"} < 0 and keelson_controller_voters{job=~".*keelson.*"} > 2
           and keelson_controller_lease_held{job=~".*keelson.*"} == 1
         for: 2m
-        labels: { severity: critical }
+        labels: { severity: critical, quorum: lost }
         annotations:
           summary: Fewer voters are active than a quorum needs.
           description: '{{ $labels.job }}: the controller sees no active quorum.'
@@ -479,6 +515,8 @@ groups:
           keelson_controller_membership_synced{job=~".*keelson.*"} == 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
           unless (keelson_controller_desired_replicas{job=~".*keelson.*"} == 0
           and keelson_controller_last_success_timestamp_seconds{job=~".*keelson.*"} > 0)
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -488,6 +526,8 @@ groups:
       - alert: KeelsonAccessNotApplied
         expr: >-
           keelson_controller_access_failing{job=~".*keelson.*"} == 1 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -505,8 +545,11 @@ groups:
           runbook_url: docs/runbooks.md#backups-not-continued
       - alert: KeelsonScaleHeld
         expr: >-
-          max without (instance, pod) (keelson_controller_held_seconds{job=~".*keelson.*"}
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_held_seconds{job=~".*keelson.*"}
           and ignoring (reason) keelson_controller_lease_held{job=~".*keelson.*"} == 1) > 300
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
         labels: { severity: warning }
         annotations:
           summary: A membership change is blocked.
@@ -516,6 +559,8 @@ groups:
         expr: >-
           keelson_controller_learners{job=~".*keelson.*"} > 0 and keelson_controller_lease_held{job=~".*keelson.*"} == 1
           and delta(keelson_controller_learner_lag_entries{job=~".*keelson.*"}[10m]) >= 0
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -529,12 +574,116 @@ groups:
           summary: A member was replaced.
           description: '{{ $labels.job }}: the cause was {{ $labels.cause }}.'
           runbook_url: docs/runbooks.md#member-replaced
+      # The next alerts follow the controller's conditions. The last value bridges a change of the active controller, and a change
+      # of the reason does not restart the wait. A paused or hibernated release raises none of them.
+      - alert: KeelsonUnavailable
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Available", status="False", reason!="Restoring"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: The release is not available.
+          description: '{{ $labels.job }}: the controller finds no leader. The condition Available gives the reason.'
+          runbook_url: docs/runbooks.md#release-unavailable-or-degraded
+      # Members that are away and a lost quorum have their own alerts.
+      - alert: KeelsonDegraded
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Degraded", status="True", reason!~"MemberAway|QuorumLost"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A pod cannot run its member.
+          description: '{{ $labels.job }}: the condition Degraded names the pod and the cause.'
+          runbook_url: docs/runbooks.md#release-unavailable-or-degraded
+      - alert: KeelsonCertificatesNotSynced
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="CertificatesSynced", status="False"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A CA was replaced, or a certificate is not issued.
+          description: '{{ $labels.job }}: connections will fail when the certificates are renewed or expire. The condition CertificatesSynced gives the remedy.'
+          runbook_url: docs/runbooks.md#certificates-not-synced
+      - alert: KeelsonVolumesNotSynced
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="VolumesSynced", status="False"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The volumes do not match the values.
+          description: '{{ $labels.job }}: the condition VolumesSynced names the claim and the cause.'
+          runbook_url: docs/runbooks.md#volume-does-not-grow
+      - alert: KeelsonRestoreBlocked
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Restoring", reason=~"RestoreFailed|RestoreHeld"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: A restore has failed or is blocked.
+          description: '{{ $labels.job }}: the cluster does not serve. The condition Restoring gives the remedy.'
+          runbook_url: docs/runbooks.md#release-does-not-settle
+      - alert: KeelsonNotSettled
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          (last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Settled", reason="Progressing"}[2m]))
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"Paused|Hibernated", status="True"}[2m])
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type=~"MembershipSynced|VolumesSynced", status="False"}[2m])
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: A change of the release does not finish.
+          description: '{{ $labels.job }}: the condition Settled names the step or the pod.'
+          runbook_url: docs/runbooks.md#release-does-not-settle
+      # A controller whose passes fail keeps exporting its last conditions.
+      - alert: KeelsonControllerFailing
+        expr: >-
+          increase(keelson_controller_reconcile_total{job=~".*keelson.*", result="error"}[5m]) > 0
+          and ignoring (result) changes(keelson_controller_last_success_timestamp_seconds{job=~".*keelson.*"}[5m]) == 0
+          and ignoring (result) keelson_controller_lease_held{job=~".*keelson.*"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The controller cannot reconcile.
+          description: '{{ $labels.job }}: every pass of {{ or $labels.pod $labels.instance }} fails, so its conditions are outdated. Its log gives the error.'
+          runbook_url: docs/runbooks.md#controller-down
+      - alert: KeelsonBackupFailed
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_controller_backup_failing{job=~".*keelson.*"}[2m])) == 1
+          unless ignoring (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone, cronjob, type, status, reason)
+          last_over_time(keelson_controller_condition{job=~".*keelson.*", type="Hibernated", status="True"}[2m])
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A backup has failed.
+          description: '{{ $labels.namespace }}/{{ $labels.cronjob }}: a backup has failed, and none has succeeded since.'
+          runbook_url: docs/runbooks.md#stale-backup
       # A cluster without a controller has no such series, so it does not trigger this alert.
       - alert: KeelsonControllerDown
         expr: >-
-          max without (instance, pod) (keelson_controller_lease_held{job=~".*keelson.*"}) < 1
-          or max without (instance, pod) (last_over_time(keelson_controller_lease_held{job=~".*keelson.*"}[1h]))
-          unless max without (instance, pod) (keelson_controller_lease_held{job=~".*keelson.*"})
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_lease_held{job=~".*keelson.*"}) < 1
+          or max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (last_over_time(keelson_controller_lease_held{job=~".*keelson.*"}[1h]))
+          unless max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_controller_lease_held{job=~".*keelson.*"})
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -545,7 +694,9 @@ groups:
   - name: keelson-regions
     rules:
       - alert: KeelsonRegionAway
-        expr: avg without (instance, pod) (keelson_craft_region_up_count{job=~".*keelson.*"}) <= 0.5
+        expr: >-
+          avg without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_craft_region_up_count{job=~".*keelson.*"}) <= 0.5
         for: 3m
         labels: { severity: critical }
         annotations:
@@ -553,7 +704,9 @@ groups:
           description: '{{ $labels.job }}: at least half of the members have no contact with the leader of region {{ $labels.peer_region }}.'
           runbook_url: docs/runbooks.md#region-down
       - alert: KeelsonRegionBehind
-        expr: max without (instance, pod) (keelson_craft_region_lag_entries{job=~".*keelson.*"}) > 50000
+        expr: >-
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_craft_region_lag_entries{job=~".*keelson.*"}) > 50000
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -567,7 +720,8 @@ groups:
       # A feed that is waiting for its target and a former source have no lag series, so they do not trigger it.
       - alert: KeelsonReplicaBehind
         expr: >-
-          max without (instance, pod) (keelson_replica_lag_seconds{job=~".*keelson.*"} > 10
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_replica_lag_seconds{job=~".*keelson.*"} > 10
           or keelson_replica_lag_seconds{job=~".*keelson.*"} and keelson_replica_remote_up_count{job=~".*keelson.*"} == 0)
         for: 1m
         labels: { severity: warning }
@@ -577,7 +731,8 @@ groups:
           runbook_url: docs/runbooks.md#replica-behind
       - alert: KeelsonReplicaDiverged
         expr: >-
-          max without (instance, pod) (keelson_replica_phase_info{job=~".*keelson.*", phase=~"diverged|feed_stopped"}
+          max without (instance, pod, node, nodename, node_name, kubernetes_node, zone, availability_zone, topology_kubernetes_io_zone)
+          (keelson_replica_phase_info{job=~".*keelson.*", phase=~"diverged|feed_stopped"}
           or keelson_replica_lost_revisions_count{job=~".*keelson.*"} > 0)
         labels: { severity: critical }
         annotations:

@@ -15,6 +15,12 @@
 {{- if and $prometheus.release (not (regexMatch "^[A-Za-z0-9]([-\\w.]{0,61}[A-Za-z0-9])?$" $prometheus.release)) -}}
 {{- fail (printf "metrics.prometheus.release is %q, which is not the name of a Helm release: `helm list --all-namespaces` shows that of kube-prometheus-stack" $prometheus.release) -}}
 {{- end -}}
+{{- with .Values.metrics.jobName -}}
+{{- $job := include "keelson.text" . -}}
+{{- if or (not (regexMatch "^\\w[-\\w./]*$" $job)) (regexMatch "-(controller|archive)$" $job) -}}
+{{- fail (printf "metrics.jobName is %q: use letters, digits and the characters - _ . /, and do not end it in -controller or -archive, which the chart appends" $job) -}}
+{{- end -}}
+{{- end -}}
 {{- end }}
 
 {{/* Non-empty if a part of `metrics` is rendered. The part's own `enabled` value overrides `metrics.auto` and `metrics.prometheus`. */}}
@@ -91,6 +97,10 @@ by default, kube-prometheus-stack ignores {{ join " and " . }} until they have i
 {{- end }}
 {{- if $lacksOperator }}
 the cluster has no Prometheus Operator, so the release has no ServiceMonitors and no alert rules. Install the Operator and repeat this upgrade, or give a plain Prometheus the files in deploy/prometheus (docs/guides/monitoring.md)
+{{- end }}
+{{- $job := include "keelson.scrapeJob" (dict "root" . "name" (include "keelson.fullname" .)) }}
+{{- if and (include "keelson.namesJobs" .) (contains "etcd" $job) }}
+kube-prometheus-stack's own etcd alerts select the job {{ $job }}, because its name contains etcd, and raise false and duplicate alerts. To rename the job, add --set {{ if not .Chart.IsRoot }}{{ .Chart.Name }}.{{ end }}metrics.jobName={{ replace "etcd" "kv" $job }}
 {{- end }}
 {{- $isScraped := or $prometheus (include "keelson.monitoring" (dict "root" . "part" "serviceMonitor")) }}
 {{- if and $isScraped .Values.networkPolicy.enabled (not (include "keelson.monitoringPeers" . | fromJsonArray)) }}

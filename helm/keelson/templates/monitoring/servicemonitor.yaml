@@ -30,10 +30,10 @@ spec:
     - port: {{ $target.port }}
       path: /metrics
       interval: {{ $interval }}
-      # One `job` per cluster, because rules count members by job. It always contains `keelson`, which the rules match on.
+      # One `job` per cluster, because rules count members by job.
       relabelings:
         - targetLabel: job
-          replacement: {{ include "keelson.scrapeJob" (dict "root" $ "name" $target.name) }}
+          replacement: {{ include "keelson.scrapeJob" (dict "root" $ "name" $target.name) | quote }}
         {{- with $.Values.metrics.serviceMonitor.relabelings }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -7,18 +7,18 @@ import { clusterFinding, type Finding } from '../../../operations/doctor/finding
 /** The status in which a condition must not stay, and its runbook. */
 const badStates: Readonly<Record<ConditionType, readonly [status: Condition['status'], runbook: string] | undefined>> =
   {
-    Available: ['False', 'release-unavailable-or-degraded'],
-    Degraded: ['True', 'release-unavailable-or-degraded'],
-    Progressing: ['True', 'release-does-not-settle'],
-    Settled: ['False', 'release-does-not-settle'],
-    MembershipSynced: ['False', 'scaling-does-not-finish'],
-    ScaleHeld: ['True', 'scaling-does-not-finish'],
-    QuorumHealthy: ['False', 'quorum-at-risk'],
-    SplitBrain: ['True', 'split-brain'],
-    VolumesSynced: ['False', 'volume-does-not-grow'],
-    AccessSynced: ['False', 'declared-access-not-applied'],
-    CertificatesSynced: ['False', 'certificates-not-synced'],
-    Restoring: ['True', 'release-does-not-settle'],
+    Available: ['False', 'docs/runbooks.md#release-unavailable-or-degraded'],
+    Degraded: ['True', 'docs/runbooks.md#release-unavailable-or-degraded'],
+    Progressing: ['True', 'docs/runbooks.md#release-does-not-settle'],
+    Settled: ['False', 'docs/runbooks.md#release-does-not-settle'],
+    MembershipSynced: ['False', 'docs/runbooks.md#scaling-does-not-finish'],
+    ScaleHeld: ['True', 'docs/runbooks.md#scaling-does-not-finish'],
+    QuorumHealthy: ['False', 'docs/runbooks.md#quorum-at-risk'],
+    SplitBrain: ['True', 'docs/runbooks.md#split-brain'],
+    VolumesSynced: ['False', 'docs/runbooks.md#volume-does-not-grow'],
+    AccessSynced: ['False', 'docs/runbooks.md#declared-access-not-applied'],
+    CertificatesSynced: ['False', 'docs/runbooks.md#certificates-not-synced'],
+    Restoring: ['True', 'docs/runbooks.md#release-does-not-settle'],
     Hibernated: undefined,
     Paused: undefined,
     Initialized: undefined,
@@ -49,7 +49,7 @@ export function judgeConditions(conditions: MembershipStatus['conditions'], nowM
     const isLasting = judgeCondition(condition) === 'Degraded' || nowMs - Date.parse(lastTransitionTime) >= passingMsMax
     if (!isLasting) return [clusterFinding('controller', 'note', describeCondition(condition))]
     const severity = type === 'Available' || type === 'SplitBrain' ? 'critical' : 'warning'
-    return [clusterFinding('controller', severity, describeCondition(condition), `see docs/runbooks.md#${runbook}`)]
+    return [clusterFinding('controller', severity, describeCondition(condition), `see ${runbook}`)]
   })
   return findings.length > 0 ? findings : [clusterFinding('controller', 'ok', 'no condition reports a problem')]
 }
