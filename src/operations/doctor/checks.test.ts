@@ -396,7 +396,7 @@ test('doctor: findings give the release, binary sizes, and the commands that rep
   const text = JSON.stringify(checks.flatMap((check) => check(evidence)))
   assert.match(text, /all members run Keelson 0\.3\.0 \(etcd API 3\.7\.1\)/)
   assert.match(text, /uses 1\.9 GiB of its quota of 2 GiB/)
-  assert.match(text, /keelsonctl member remove 3, .* --join http:\/\/10\.0\.0\.1:2380/)
+  assert.match(text, /keelsonctl member remove 3; .* --learner .* --join http:\/\/10\.0\.0\.1:2380/)
 })
 
 test('doctor: members are to be brought back only if some are down', () => {

@@ -1,5 +1,6 @@
 /** The check for the quorum, and for the members that do not respond. */
-import { quoteShellWord } from '../../base/shell-word.ts'
+import { hexId } from '../../base/bytes.ts'
+import { describeReplacement } from '../../base/replacement-advice.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
@@ -86,6 +87,12 @@ function adviseOn(view: MemberView, cluster: ClusterView, hasQuorum: boolean): s
   if (view.member.peerUrls.some((url) => /\.svc[.:]/.test(url))) return `${lost}, see docs/runbooks.md#replace-a-member`
   // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
   const peer = cluster.regions === undefined ? cluster.members.find(({ status }) => status?.leader) : undefined
-  const join = quoteShellWord(peer?.member.peerUrls[0] ?? 'PEER_URL')
-  return `${lost}, run keelsonctl member remove ${view.member.id.toString(16)}, and start a new member with an empty data directory and --join ${join}`
+  const { id, name, peerUrls } = view.member
+  const steps = describeReplacement({
+    name: name || 'NAME',
+    peerUrls,
+    id: hexId(id),
+    joinUrl: peer?.member.peerUrls[0],
+  })
+  return `${lost}, replace it: ${steps}`
 }

@@ -8,6 +8,7 @@ import { exposeYoungCollector } from '../../platform/io/young-collector.ts'
 import { serveHealthSocket } from '../../platform/process/health-socket.ts'
 import { reportStart, reportToSystemd } from '../../platform/process/systemd-status.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { errorText } from '../../platform/telemetry/log-format.ts'
 import type { Config } from '../config/config.ts'
 import type { ManagedPod } from '../managed/managed-pod.ts'
 import type { Quarantine } from '../managed/volume-plan.ts'
@@ -117,7 +118,8 @@ async function runOnce(
     const isExpected =
       advice !== undefined || reason.error instanceof ForceAlreadyUsed || exitCodeForError(reason.error) !== 1
     logger.fatal('stopping this member after a fatal error', {
-      error: reason.error,
+      // The logger adds the stack trace of an Error.
+      error: isExpected && reason.error instanceof Error ? errorText(reason.error) : reason.error,
       advice,
       stack: reason.error instanceof Error && !isExpected ? reason.error.stack : undefined,
     })

@@ -10,9 +10,15 @@ import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
 import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
-import { exitCodeForError, isDataLost, isUnknownFormat, startupExitCodes } from '../member/directory/startup-error.ts'
+import {
+  DataMissing,
+  exitCodeForError,
+  isDataLost,
+  isUnknownFormat,
+  startupExitCodes,
+} from '../member/directory/startup-error.ts'
 import { WrongDirectory } from '../member/identity/wrong-directory.ts'
-import { adviceFor, RepairImpossible, replacementAdvice } from '../member/repair/status.ts'
+import { adviceFor, RepairImpossible, replacementAdvice, restoreCommand } from '../member/repair/status.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/space/memory-budget.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
@@ -77,9 +83,11 @@ export function adviseOnLostData(config: Config, error: unknown): string | undef
   const walFlag = walDir === '' ? '' : ` --source-wal-dir ${quoteShellWord(walDir)}`
   const save = `save the intact data, run: keelsonctl snapshot save --data-dir ${quoteShellWord(dataDir)}${walFlag} saved.db`
   if (error instanceof RepairImpossible) return `${adviceFor(error.obstacle, name, peerUrls)}. To ${save}`
-  // Its data may only be unmounted, and the error has the remedy.
-  if (error instanceof WrongDirectory) return undefined
-  if (isDataLost(error)) return `${replacementAdvice(name, peerUrls)}. To ${save}`
+  // Its data may only be unmounted, and this directory has none of it to save.
+  if (error instanceof WrongDirectory || error instanceof DataMissing)
+    return `if the volume is lost, ${replacementAdvice(name, peerUrls)}`
+  if (isDataLost(error))
+    return `${replacementAdvice(name, peerUrls)}. If this is the only member, ${restoreCommand}. To ${save}`
   const code = exitCodeForError(error)
   if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)
     return `to join the cluster as a new member, start with an empty data directory and --join PEER_URL. To ${save}`

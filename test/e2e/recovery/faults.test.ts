@@ -234,7 +234,7 @@ test('corruption in the middle of the WAL fails startup, with the file and offse
   assert.equal(refused.code, 1)
   assert.match(refused.text, new RegExp(segment))
   assert.match(refused.text, /damaged at byte \d+/)
-  assert.match(refused.text, /keelsonctl member remove ID.*keelsonctl member add default --peer-urls=http/)
+  assert.match(refused.text, /keelsonctl member remove default.*--join.*keelsonctl snapshot restore/)
   assert.equal((await stat(join(folder, segment))).size, before, 'nothing was cut')
 })
 

@@ -39,6 +39,13 @@ export class StartupError extends Error {
   }
 }
 
+/** The member has served before, and its data directory is empty. */
+export class DataMissing extends StartupError {
+  constructor(text: string) {
+    super('dataLost', text)
+  }
+}
+
 /** @throws StartupError if this server's version or protocol level is incompatible with the cluster's */
 export function rejectOlderServer(
   server: string,

@@ -5,7 +5,7 @@ export class WrongDirectory extends Error {
   constructor(evidence: string) {
     super(
       `this member has started without its data: ${evidence}. Mount its volume or correct --data-dir, and start it again. ` +
-        'If that volume is lost, replace the member: remove it from the cluster, and add it again with an empty data directory. ' +
+        'If that volume is lost, replace the member. ' +
         'Keep this directory, which may hold writes of its own. If the volumes of a majority are lost, recover the quorum from a member that has its data',
     )
   }

@@ -42,7 +42,7 @@ export async function rejectMixedData(
   if (evidence === undefined) return
   throw new Error(
     `a restore or an older copy was copied over this member's data: ${evidence}. If the other members are healthy, ` +
-      `replace this one with 'keelsonctl member remove' and 'member add'. ${toRestore}`,
+      `replace this one, as in docs/runbooks.md#replace-a-member. ${toRestore}`,
   )
 }
 

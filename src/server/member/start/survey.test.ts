@@ -135,8 +135,7 @@ const unconfirmed = (answered: number, needed: number): string =>
   'info: waiting for peers to confirm that this member is new and has not lost its data ' +
   `{"local-member-id":"1","answered":${answered},"needed":${needed}}`
 const dataLost =
-  'exit 7: member 1 has already been bootstrapped, and its data is not here: check --data-dir, and mount its volume. If the data is lost, ' +
-  'replace the member: remove it from the cluster, add it again, then start it with --initial-cluster-state=existing'
+  'exit 7: member 1 has already been bootstrapped, and its data is not here: check --data-dir, and mount its volume. If the data is lost, replace the member'
 const established: List = { isEstablished: true }
 
 // biome-ignore format: one row per case

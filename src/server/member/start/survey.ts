@@ -25,7 +25,7 @@ import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import type { MemberIdentity } from '../directory/bootstrap.ts'
-import { StartupError } from '../directory/startup-error.ts'
+import { DataMissing, StartupError } from '../directory/startup-error.ts'
 import { readCondition } from '../peers/queries.ts'
 import { hedgedRequest } from './hedged-request.ts'
 import { hasOtherSkip, type RestoredStart } from './restored-start.ts'
@@ -197,7 +197,8 @@ export async function verifyMemberIsNew(options: NewMemberOptions): Promise<void
 
 /** For a member with an empty log. @throws StartupError if its row in a peer's list shows that it has served before */
 export function rejectIfDataLost(listed: StartFacts['hasLostData']['listed']): void {
-  decide('hasLostData', { listed })
+  const { action, message } = judgeStart('hasLostData', { listed })
+  if (action !== 'proceed') throw new DataMissing(defined(message, 'an exit has a message'))
 }
 
 interface SameClusterOptions extends SurveyOptions, Omit<StartFacts['isSameCluster'], 'responses'> {

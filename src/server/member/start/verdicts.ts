@@ -236,9 +236,7 @@ function describeIgnoredJoin(): string {
 
 function describeLostData({ listed }: StartFacts['hasLostData']): string {
   const { id } = defined(listed, 'only a listed member has lost its data')
-  const advice =
-    'check --data-dir, and mount its volume. If the data is lost, replace the member: remove it from the cluster, add it again, ' +
-    'then start it with --initial-cluster-state=existing'
+  const advice = 'check --data-dir, and mount its volume. If the data is lost, replace the member'
   return `member ${hexId(id)} has already been bootstrapped, and its data is not here: ${advice}`
 }
 
