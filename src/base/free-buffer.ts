@@ -14,11 +14,12 @@
 import { isFreed, ownMemoryBytesMin } from '../generated/runtime/codec.ts'
 import { assert } from './assert.ts'
 
-let isFreeing = true
-
-/** With false, this thread leaves all Buffers to the collector. */
-export function setFreesBuffers(frees: boolean): void {
-  isFreeing = frees
+/**
+ * Call it before the program has optimized code. V8 compiles on the assumption that no Buffer was ever freed, and discards that
+ * code when the first is. A running member would then recompile all of it at once, and keep the compiler's 20 MiB for good.
+ */
+export function prepareToFreeBuffers(): void {
+  freeBuffer(Buffer.allocUnsafeSlow(ownMemoryBytesMin))
 }
 
 /** Allocates an uninitialized Buffer, outside the shared pool if it is large enough to be freed. */
@@ -33,7 +34,7 @@ export function isFreeable(bytes: Buffer): boolean {
 
 /** Frees a Buffer and invalidates its views, if it is freeable. Node.js 20 lacks `transfer`, and frees nothing. */
 export function freeBuffer(bytes: Buffer): void {
-  if (isFreeing && isFreeable(bytes)) (bytes.buffer as { transfer?(bytes: number): unknown }).transfer?.(0)
+  if (isFreeable(bytes)) (bytes.buffer as { transfer?(bytes: number): unknown }).transfer?.(0)
 }
 
 export function assertNotFreed(bytes: Uint8Array): void {

@@ -35,17 +35,21 @@ test("under the chart's limits, malloc maps no fresh pages for a double-sized ch
   }
 })
 
-test('a member frees Buffers by hand only if its memory limit has room for the garbage that then accumulates', () => {
+test('freeing a Buffer discards no code that a member has optimized', {
+  skip: !canFree && 'Node.js 20 frees no Buffers',
+}, () => {
   const program = `
     import { freeBuffer } from './src/base/free-buffer.ts'
     import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
-    for (const limitMiB of [128, 384, 512]) {
-      applyProfile(chooseProfile(limitMiB * 2 ** 20))
-      const bytes = Buffer.alloc(20_000)
-      freeBuffer(bytes)
-      console.log(String(bytes.length === 0))
-    }`
-  const flags = ['--import=tsx', '--input-type=module']
-  const { stdout } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
-  assert.equal(stdout, `false\nfalse\n${canFree}\n`)
+    applyProfile(chooseProfile(2 ** 30))
+    const bytes = Buffer.alloc(20_000)
+    function firstByte(of) { return of[0] }
+    new Function('f', 'x', '%PrepareFunctionForOptimization(f); f(x); %OptimizeFunctionOnNextCall(f); f(x)')(firstByte, bytes)
+    const status = new Function('f', 'return %GetOptimizationStatus(f)')
+    const before = status(firstByte)
+    freeBuffer(bytes)
+    console.log(JSON.stringify([bytes.length, status(firstByte) - before]))`
+  const flags = ['--import=tsx', '--input-type=module', '--allow-natives-syntax']
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
+  assert.equal(stdout, '[0,0]\n', stderr)
 })

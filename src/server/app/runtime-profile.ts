@@ -3,7 +3,7 @@
  * and a member with a small limit stays small. Nothing changes while a member runs, because V8 does not support that.
  */
 import { setFlagsFromString } from 'node:v8'
-import { setFreesBuffers } from '../../base/free-buffer.ts'
+import { prepareToFreeBuffers } from '../../base/free-buffer.ts'
 
 const MiB = 2 ** 20
 const smallLimitBytes = 512 * MiB
@@ -22,8 +22,6 @@ export interface RuntimeProfile {
   readonly bufferPoolBytes?: number
   /** Lowers V8's minimum headroom. Dead Buffers are freed only by a full collection, and are much larger than their objects. */
   readonly optimizesForSize?: boolean
-  /** Freeing large Buffers by hand saves full collections, but a lightly loaded member then needs about 20 MiB more. */
-  readonly freesBuffers?: boolean
   readonly malloc: Readonly<Record<string, string>>
 }
 
@@ -48,7 +46,7 @@ const small: RuntimeProfile = {
   bufferPoolBytes: 8 * 1024,
   malloc: { ...fixedThresholds(384, 8), MALLOC_ARENA_MAX: '2' },
 }
-const medium: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 150, freesBuffers: true, malloc: small.malloc }
+const medium: RuntimeProfile = { semiSpaceMiB: 8, heapGrowingPercent: 150, malloc: small.malloc }
 
 export function chooseProfile(limitBytes: number): RuntimeProfile {
   if (limitBytes < tinyLimitBytes) return tiny
@@ -72,11 +70,10 @@ const firstReleaseWithMaglev = 24
 export function applyProfile({
   heapGrowingPercent,
   optimizesForSize,
-  freesBuffers = false,
   bufferPoolBytes = Buffer.poolSize,
 }: RuntimeProfile): void {
   Buffer.poolSize = bufferPoolBytes
-  setFreesBuffers(freesBuffers)
+  prepareToFreeBuffers()
   const hasMaglev = Number.parseInt(process.versions.node, 10) >= firstReleaseWithMaglev
   const given = process.execArgv.map(flagName)
   for (const flag of [
