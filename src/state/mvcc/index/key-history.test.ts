@@ -8,7 +8,7 @@ test('a long history supports reads, undo and compaction', () => {
   const index = new KeyIndex()
   const slot = index.put('counter', 2, 0)
   const last = 20_001
-  for (let revision = 3; revision <= last + 1; revision++) index.putAt(slot, revision, 0)
+  for (let revision = 3; revision <= last + 1; revision++) index.putAt(slot, index.slots.keyOf(slot), revision, 0)
   index.undo(slot)
 
   for (const revision of [2, 4_100, 4_101, 12_345, 19_990, last]) {

@@ -154,6 +154,11 @@ export class KeySlots {
     return (this.page(slot).versions[pageOffset(slot)] as number) > 0
   }
 
+  /** The key's newest revision. */
+  mainRevisionOf(slot: number): number {
+    return this.page(slot).mains[pageOffset(slot)] as number
+  }
+
   subRevisionOf(slot: number): number {
     const subs = this.page(slot).subs
     return subs === undefined ? 0 : (subs[pageOffset(slot)] as number)

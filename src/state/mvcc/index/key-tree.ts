@@ -4,13 +4,14 @@
  * A leaf is an array of slots, and the root is the list of leaves with the first key of each. Two levels are enough: 16
  * million keys need about 45,000 leaves, and inserting a leaf is one `memmove` every few hundred inserts. Each leaf
  * counts its live keys, because Range must return `count` for the whole range even when it returns only ten keys.
+ * It also records its last change, so that a scan can skip leaves whose keys are all deleted or all unchanged.
  *
  * A binary search in a leaf would read nine keys scattered across memory. All keys in a leaf lie between its first
  * key and that of the next leaf, so they share the common prefix of those two. The leaf therefore stores each key's
  * next four characters as a number (its head) and compares whole keys only when heads are equal. With a million keys in
  * random order on Node 20, an insert takes 2.6 us instead of 4.7.
  */
-import { assert, defined } from '../../../base/assert.ts'
+import { assert } from '../../../base/assert.ts'
 import { commonPrefixLength, packKeyHead } from './key-prefix.ts'
 import type { KeySlots } from './key-slots.ts'
 
@@ -25,7 +26,27 @@ const mixedSkip = -1
 /** Loading this many leaves takes a few milliseconds. */
 const leavesPerStep = 32
 
-class Leaf {
+export interface LeafSummary {
+  /** The number of keys whose newest revision is not a tombstone. */
+  readonly live: number
+  /** No key of the leaf has a newer revision. A split or a rollback can leave this bound higher than necessary. */
+  readonly changedAt: number
+}
+
+/** Returns true to leave a leaf out of a scan. `isWhole` is true if the rest of the scan covers all its keys. */
+export type SkipLeaf = (leaf: LeafSummary, isWhole: boolean) => boolean
+
+/** Skips leaves of which no key exists at `revision` or later. */
+export function skipDeleted(revision: number): SkipLeaf {
+  return ({ live, changedAt }) => live === 0 && changedAt <= revision
+}
+
+/** Skips leaves of which no key has changed in `revision` or later. */
+export function skipUnchanged(revision: number): SkipLeaf {
+  return ({ changedAt }) => changedAt < revision
+}
+
+class Leaf implements LeafSummary {
   readonly slots = new Int32Array(leafSlots)
   /** For each key, the four characters after the first `skip`. */
   readonly heads = new Uint32Array(leafSlots)
@@ -33,6 +54,7 @@ class Leaf {
   skip = 0
   size = 0
   live = 0
+  changedAt = 0
 
   at(i: number): number {
     return this.slots[i] as number
@@ -98,6 +120,7 @@ export class KeyTree {
       right.slots.set(leaf.slots.subarray(keep))
       right.heads.set(leaf.heads.subarray(keep))
       right.skip = leaf.skip
+      right.changedAt = keep === leafSlots ? 0 : leaf.changedAt
       right.size = leafSlots - keep
       leaf.size = keep
       right.live = leaf.live === leafSlots ? right.size : this.#countLiveSlots(right.slots.subarray(0, right.size))
@@ -118,6 +141,7 @@ export class KeyTree {
     leaf.heads[position] = packKeyHead(key, leaf.skip)
     leaf.size++
     if (live) leaf.live++
+    leaf.changedAt = Math.max(leaf.changedAt, this.#table.mainRevisionOf(slot))
     this.#size++
   }
 
@@ -145,36 +169,41 @@ export class KeyTree {
 
   #mergeWithNext(at: number): void {
     const leaf = this.#leaf(at)
-    const { slots, heads, skip, size, live } = this.#leaf(at + 1)
+    const { slots, heads, skip, size, live, changedAt } = this.#leaf(at + 1)
     leaf.append({ slots: slots.subarray(0, size), heads: heads.subarray(0, size), skip })
     leaf.live += live
+    leaf.changedAt = Math.max(leaf.changedAt, changedAt)
     this.#leaves.splice(at + 1, 1)
     this.#firsts.splice(at + 1, 1)
     this.#updateHeads(at)
   }
 
-  /** Updates the live count after a key is recreated or deleted. */
-  adjustLive(key: string, change: 1 | -1): void {
-    this.#leaf(this.#findLeaf(key)).live += change
+  /**
+   * Records a new revision of a key that is in the tree.
+   * @param liveChange 1 if the key is recreated, and -1 if it is deleted
+   */
+  recordChange(key: string, revision: number, liveChange: 1 | 0 | -1): void {
+    const leaf = this.#leaf(this.#findLeaf(key))
+    leaf.live += liveChange
+    leaf.changedAt = Math.max(leaf.changedAt, revision)
   }
 
   /**
    * Appends up to `limit` slots of the span to `out`, in key order, including deleted keys.
    * @returns the key to continue from, or undefined at the end of the span
    */
-  collect(span: KeySpan, limit: number, out: number[]): string | undefined {
+  collect(span: KeySpan, limit: number, out: number[], skip?: SkipLeaf): string | undefined {
     let at = this.#findLeaf(span.from)
     let position = this.#lowerBound(this.#leaf(at), span.from)
     const maxLength = out.length + limit
-    for (; at < this.#leaves.length; at++, position = 0) {
-      if (span.to !== undefined && at > 0 && defined(this.#firsts[at], 'each leaf has a first key') >= span.to) break
+    for (const last = this.#findLastLeaf(span); at <= last; at++, position = 0) {
       if (out.length >= maxLength) return this.#firsts[at]
       const leaf = this.#leaf(at)
-      const end = this.#endIn(at, span.to)
+      const end = at < last ? leaf.size : this.#endIn(at, span.to)
+      if (skip?.(leaf, position === 0 && end === leaf.size) === true) continue
       const stop = Math.min(end, position + maxLength - out.length)
       for (; position < stop; position++) out.push(leaf.at(position))
       if (stop < end) return this.#table.keyOf(leaf.at(stop))
-      if (end < leaf.size) break
     }
     return undefined
   }
@@ -183,14 +212,15 @@ export class KeyTree {
    * Like `collect`, in descending order.
    * @returns the `to` to continue with, or undefined at the start of the span
    */
-  collectDescending(span: KeySpan, limit: number, out: number[]): string | undefined {
-    let at = span.to === undefined ? this.#leaves.length - 1 : this.#findLeaf(span.to)
+  collectDescending(span: KeySpan, limit: number, out: number[], skip?: SkipLeaf): string | undefined {
     const maxLength = out.length + limit
     const lowest = this.#findLeaf(span.from)
-    for (; at >= lowest; at--) {
+    const last = this.#findLastLeaf(span)
+    for (let at = last; at >= lowest; at--) {
       const leaf = this.#leaf(at)
       const start = at === lowest ? this.#lowerBound(leaf, span.from) : 0
-      const end = this.#endIn(at, span.to)
+      const end = at < last ? leaf.size : this.#endIn(at, span.to)
+      if (skip?.(leaf, start === 0 && end === leaf.size) === true) continue
       const stop = Math.max(start, end - (maxLength - out.length))
       for (let position = end - 1; position >= stop; position--) out.push(leaf.at(position))
       if (stop > start) return this.#table.keyOf(leaf.at(stop))
@@ -213,14 +243,12 @@ export class KeyTree {
     let at = this.#findLeaf(span.from)
     let position = this.#lowerBound(this.#leaf(at), span.from)
     let count = 0
-    for (; at < this.#leaves.length; at++, position = 0) {
+    for (const last = this.#findLastLeaf(span); at <= last; at++, position = 0) {
       const leaf = this.#leaf(at)
-      const end = this.#endIn(at, span.to)
+      const end = at < last ? leaf.size : this.#endIn(at, span.to)
       if (withDeleted) count += Math.max(0, end - position)
       else if (position === 0 && end === leaf.size) count += leaf.live
       else for (; position < end; position++) if (this.#table.isLive(leaf.at(position))) count++
-      if (end < leaf.size) break
-      if (span.to !== undefined && at + 1 < this.#leaves.length && this.#first(at + 1) >= span.to) break
     }
     return count
   }
@@ -259,6 +287,16 @@ export class KeyTree {
     leaf.append(part)
     leaf.live += live
     this.#size += part.slots.length
+  }
+
+  /** Sets `changedAt` of every leaf from its keys. Call it once all restored keys have their revisions. Yields between leaves. */
+  *findLastChanges(): Generator<void> {
+    for (const [at, leaf] of this.#leaves.entries()) {
+      let changedAt = 0
+      for (let i = 0; i < leaf.size; i++) changedAt = Math.max(changedAt, this.#table.mainRevisionOf(leaf.at(i)))
+      leaf.changedAt = changedAt
+      if ((at + 1) % (8 * leavesPerStep) === 0) yield
+    }
   }
 
   /** Call it after the last `appendPart`, and before any search. */
@@ -303,6 +341,13 @@ export class KeyTree {
       else high = middle - 1
     }
     return low
+  }
+
+  /** The index of the last leaf that may hold a key of the span. */
+  #findLastLeaf({ to }: KeySpan): number {
+    if (to === undefined) return this.#leaves.length - 1
+    const at = this.#findLeaf(to)
+    return at > 0 && this.#first(at) === to ? at - 1 : at
   }
 
   /** The first position whose key is not below `key`. `key` must be within this leaf's bounds. */

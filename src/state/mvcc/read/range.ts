@@ -7,6 +7,7 @@
 import { type KeyRange, keyRange } from '../../../base/bytes.ts'
 import { goSort } from '../../../base/go-sort.ts'
 import { newestRecord, notFound } from '../index/key-index.ts'
+import { skipDeleted } from '../index/key-tree.ts'
 import type { LoadedRows, StoreState } from '../state/state.ts'
 import { emptyValue, type KeyValue } from '../types/key-value.ts'
 import {
@@ -20,6 +21,7 @@ import {
 } from '../types/requests.ts'
 import { type Less, type Steps, sortInSteps, yieldOnly } from '../types/steps.ts'
 import { FoundKey, fillValues } from './found-key.ts'
+import { PastCount, visibleRecord } from './past-count.ts'
 import { fillLeases, tryFillLeases } from './past-leases.ts'
 import { RangeSize } from './range-size.ts'
 
@@ -46,6 +48,8 @@ export class RangeExecution {
   #from: string
   #to: string | undefined
   #count = 0
+  /** Counts the rest of the range, once the scan has all the keys that it needs. */
+  #rest: PastCount | undefined = undefined
   #collected = false
   /** If set, the scan adds its keys to this size instead of collecting them. */
   #measured: RangeSize | undefined = undefined
@@ -56,7 +60,7 @@ export class RangeExecution {
 
   /**
    * @param current the revision for the header, and for reading unless the request specifies another
-   * @param counting whether the result's `count` is needed; at a past revision, counting scans the whole range
+   * @param counting whether the result's `count` is needed
    */
   constructor(state: StoreState, request: RangeRequest, current: number, counting = true) {
     const at = request.revision > 0 ? request.revision : current
@@ -72,7 +76,8 @@ export class RangeExecution {
     this.#descending = byKey && request.sortOrder === SortOrder.Descend && unfiltered
     this.#collectMax = maxKeysToCollect(request)
     this.#order = this.#descending ? undefined : getComparator(request)
-    const isNow = at >= state.indexRevision
+    // The pages of a list name their revision, and share their counts even while it is the newest.
+    const isNow = request.revision <= 0 && at >= state.indexRevision
     this.#countsWhileWalking = counting && !isNow
     if (counting && isNow && !this.#span.isSingleKey) this.#count = state.index.countLive(this.#span)
   }
@@ -295,9 +300,7 @@ export class RangeExecution {
   }
 
   #visibleRecord(slot: number): number {
-    const { index } = this.#state
-    if (this.#changeCount === 0) return index.visibleRecordAt(slot, this.at)
-    return index.visibleRecordBefore(slot, this.at, this.#changeCount)
+    return visibleRecord(this.#state.index, slot, this.at, this.#changeCount)
   }
 
   #collectOne(): boolean {
@@ -312,12 +315,17 @@ export class RangeExecution {
 
   #collectSlice(keys: number): boolean {
     const { index } = this.#state
+    const skip = skipDeleted(this.revisionToPin)
     for (let remaining = keys; remaining > 0; ) {
-      const wanted = this.#countsWhileWalking ? remaining : Math.min(remaining, this.#collectMax - this.#found.length)
-      if (wanted <= 0) return true
+      const missing = this.#collectMax - this.#found.length
+      if (missing <= 0) return !this.#countsWhileWalking || this.#countRest(remaining)
+      // The slices double, because a run of deleted keys would otherwise cost a search of the tree for every few keys.
+      const wanted = Math.min(remaining, Math.max(missing, keys - remaining))
       const slots: number[] = []
       const span = { from: this.#from, to: this.#to }
-      const next = this.#descending ? index.collectDescending(span, wanted, slots) : index.collect(span, wanted, slots)
+      const next = this.#descending
+        ? index.collectDescending(span, wanted, slots, skip)
+        : index.collect(span, wanted, slots, skip)
       this.keysVisited += slots.length
       for (const slot of slots) {
         const record = this.#visibleRecord(slot)
@@ -331,6 +339,18 @@ export class RangeExecution {
       remaining -= wanted
     }
     return false
+  }
+
+  /** Returns true when the count is complete. */
+  #countRest(keys: number): boolean {
+    const { index } = this.#state
+    const span = { from: this.#from, to: this.#to }
+    this.#rest ??= new PastCount(this.#state, span, this.at, this.#changeCount)
+    const scannedBefore = index.keysScanned
+    const count = this.#rest.advance(keys)
+    this.keysVisited += index.keysScanned - scannedBefore
+    this.#count += count ?? 0
+    return count !== undefined
   }
 
   #take(slot: number, record: number): void {

@@ -14,6 +14,7 @@ import type { RowRef } from '../types/requests.ts'
 import { RevisionPins } from '../types/revision-pins.ts'
 import { decodeRow } from '../types/row.ts'
 import { defaultStepSizes, type StepBudget, type StepSizes } from '../types/steps.ts'
+import { RecentCounts } from './recent-counts.ts'
 import { RecentMisses } from './recent-misses.ts'
 import type { RowLog } from './row-log.ts'
 import { ValueCache } from './value-cache.ts'
@@ -95,6 +96,7 @@ export class StoreState {
   readonly leases: LeaseAttachments
   readonly pins = new RevisionPins()
   readonly stats = new StoreStats()
+  readonly recentCounts = new RecentCounts()
   readonly yieldToLoop: () => Promise<void>
   readonly scheduler: WorkScheduler
   /** Waits until the member's own deferrable work may run its next slice. */

@@ -7,6 +7,7 @@
 import { keyRange } from '../../../base/bytes.ts'
 import { assertNotFreed } from '../../../base/free-buffer.ts'
 import { newestRecord, notFound } from '../index/key-index.ts'
+import { skipDeleted } from '../index/key-tree.ts'
 import type { LoadedRows, OperationContext, StoreState } from '../state/state.ts'
 import { emptyValue } from '../types/key-value.ts'
 import { type Compare, CompareResult, CompareTarget, type RowRef } from '../types/requests.ts'
@@ -41,7 +42,7 @@ export function* evaluateCompareInSteps(
   let exists = false
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []
-    next = state.index.collect({ from: next, to }, state.steps.keys, slots)
+    next = state.index.collect({ from: next, to }, state.steps.keys, slots, skipDeleted(at))
     const loads: { readonly refs: RowRef[]; bytes: number }[] = []
     for (const slot of slots) {
       const record = state.index.visibleRecordAt(slot, at)

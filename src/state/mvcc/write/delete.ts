@@ -1,5 +1,6 @@
 /** Deletes many keys in steps, as a single revision. Used by DeleteRange, transactions and lease revocation. */
 import { keyRange } from '../../../base/bytes.ts'
+import { skipDeleted } from '../index/key-tree.ts'
 import { plainRange } from '../read/range.ts'
 import type { OperationContext } from '../state/state.ts'
 import type { DeleteRangeRequest, DeleteRangeResult } from '../types/requests.ts'
@@ -36,7 +37,7 @@ export function* deleteRange(
   let deleted = 0
   for (let next: string | undefined = range.from; next !== undefined; ) {
     const slots: number[] = []
-    next = index.collect({ from: next, to }, steps.writes, slots)
+    next = index.collect({ from: next, to }, steps.writes, slots, skipDeleted(writer.revision))
     deleted += deleteSlots(context, writer, slots)
     if (context.budget.shouldYield(slots.length)) yield yieldOnly
   }

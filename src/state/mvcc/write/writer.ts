@@ -89,7 +89,7 @@ export class Writer {
     const oldLease = live ? index.slots.leaseOf(slot) : 0n
     const previous = this.#recordingChanges && live ? this.#previous(slot, loaded) : undefined
     const oldValue = this.#undoable && known ? cache.get(slot) : undefined
-    if (known) index.putAt(slot, this.#main, this.#sub)
+    if (known) index.putAt(slot, key, this.#main, this.#sub)
     else slot = index.putNew(key, this.#main, this.#sub)
     if (this.#undoable) this.#undo.push({ slot, known, value: oldValue, lease: oldLease })
     if (lease !== oldLease) this.#moveLease(slot, key, oldLease, lease)

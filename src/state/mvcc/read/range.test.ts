@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
+import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
+import { CompareResult, CompareTarget, type RangeRequest, type RequestOp, SortOrder } from '../types/requests.ts'
+
+const keyOf = (i: number): string => `k${String(i).padStart(6, '0')}`
+const all = { key: 'k', rangeEnd: 'l' }
+
+async function storeOf(keys: number): Promise<TestStore> {
+  const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
+  for (let i = 0; i < keys; i++) fixture.store.applyPut(putOf(keyOf(i), 'v'))
+  return fixture
+}
+
+function deleteKeys(fixture: TestStore, from: number, to: number): Promise<unknown> {
+  return fixture.apply(fixture.store.applyDeleteRange({ key: keyOf(from), rangeEnd: keyOf(to), prevKv: false }))
+}
+
+test('requests skip a long run of deleted keys', async (t) => {
+  const fixture = await storeOf(20_002)
+  const { store } = fixture
+  const { index } = store.state
+  await deleteKeys(fixture, 1, 20_001)
+  const afterDelete = store.revision
+  store.applyPut(putOf('other', 'v'))
+  const searches = [t.mock.method(index, 'collect'), t.mock.method(index, 'collectDescending')]
+  const assertCheap = async (name: string, act: () => unknown): Promise<void> => {
+    const scannedBefore = index.keysScanned
+    for (const { mock } of searches) mock.resetCalls()
+    await act()
+    const calls = searches.reduce((sum, { mock }) => sum + mock.callCount(), 0)
+    const keys = index.keysScanned - scannedBefore
+    assert.ok(keys < 1500 && calls < 15, `${name}: ${keys} keys in ${calls} searches`)
+  }
+  const [first, last] = [keyOf(0), keyOf(20_001)]
+  const cases: [Partial<RangeRequest>, keys: string[], count: number][] = [
+    [{ key: keyOf(1), limit: 1 }, [last], 1],
+    [{ rangeEnd: last, limit: 1, sortOrder: SortOrder.Descend }, [first], 1],
+    [{ limit: 1, keysOnly: true }, [first], 2],
+    [{ limit: 1, revision: afterDelete }, [first], 2],
+    [{ countOnly: true, revision: afterDelete }, [], 2],
+    [{}, [first, last], 2],
+  ]
+  for (const [request, keys, count] of cases) {
+    await assertCheap(JSON.stringify(request), async () => {
+      const result = await store.range(rangeOf({ ...all, ...request }))
+      assert.deepEqual([result.kvs.map(({ key }) => key), result.count], [keys, count])
+    })
+  }
+  const compare = { ...all, target: CompareTarget.Version, result: CompareResult.Greater, targetUnion: undefined }
+  await assertCheap('a compare', () => store.readTxn({ compare: [compare], success: [], failure: [] }))
+  await assertCheap('a delete', () => deleteKeys(fixture, 0, 30_000))
+  assert.equal(store.keyCount, 1)
+  assert.equal((await store.range(rangeOf({ ...all, limit: 1, revision: afterDelete - 1 }))).count, 20_002)
+})
+
+for (const sortOrder of [SortOrder.None, SortOrder.Descend]) {
+  test(`lists in pages visit each key a few times, even if all keys change meanwhile: sort order ${sortOrder}`, async () => {
+    const keys = 10_000
+    const { store } = await storeOf(keys)
+    const lists = [store.revision, store.revision - 100].map((revision) => ({ ...all, revision, left: revision - 1 }))
+    for (let i = 0; i < keys; i += 100) store.applyPut(putOf(`${keyOf(i)}+`, 'v'))
+    const scannedBefore = store.state.index.keysScanned
+    for (let page = 0; page < 99; page++) {
+      for (const list of lists) {
+        const { kvs, count } = await store.range(rangeOf({ ...list, limit: 100, sortOrder }))
+        assert.equal(count, list.left)
+        list.left -= 100
+        const lastKey = kvs.at(-1)?.key ?? assert.fail()
+        Object.assign(list, sortOrder === SortOrder.Descend ? { rangeEnd: lastKey } : { key: `${lastKey}\0` })
+      }
+    }
+    const visits = (store.state.index.keysScanned - scannedBefore) / keys / lists.length
+    assert.ok(visits < 5, `${visits} visits per key`)
+  })
+}
+
+test('keys and counts at any revision match a model, through deletes, rollbacks and compactions', async () => {
+  const seed = Number(process.env['SEED'] ?? 1)
+  const entropy = new SeededEntropy(seed)
+  const fixture = await storeOf(3000)
+  const { store } = fixture
+  let live = new Set(Array.from({ length: 3000 }, (_, i) => i))
+  const snapshots = new Map([[store.revision, [...live]]])
+  for (let step = 0; step < 120; step++) {
+    const [from, kind] = [entropy.below(4000), entropy.below(6)]
+    const numbers = Array.from({ length: 1 + entropy.below(kind % 2 === 0 ? 1500 : 3) }, (_, i) => from + i)
+    const puts = numbers.map((i): RequestOp => ({ request: { case: 'requestPut', value: putOf(keyOf(i), 'v') } }))
+    if (kind < 2) {
+      await deleteKeys(fixture, from, from + numbers.length)
+      for (const i of numbers) live.delete(i)
+    } else if (kind < 4) {
+      await fixture.apply(store.applyTxn({ compare: [], success: puts, failure: [] }))
+      live = new Set([...live, ...numbers])
+    } else if (kind < 5) {
+      const failing: RequestOp = { request: { case: 'requestPut', value: putOf('x', 'v', { lease: 99n }) } }
+      await fixture.apply(store.applyTxn({ compare: [], success: [...puts, failing], failure: [] }))
+    } else if (step % 3 === 0) await store.applyCompaction(store.revision - entropy.below(8)).ok?.finished
+    snapshots.set(
+      store.revision,
+      [...live].sort((a, b) => a - b),
+    )
+    const readable = [...snapshots].filter(([revision]) => revision >= store.compactRevision).slice(-4)
+    for (let read = 0; read < 10; read++) {
+      const [revision, existing] = readable[entropy.below(readable.length)] ?? assert.fail()
+      // Few distinct ends, so that ranges share them as pages do.
+      const [start, end] = [700 * entropy.below(4), 1400 * entropy.below(5)]
+      const [limit, sortOrder] = [1 + entropy.below(3), read % 2 === 0 ? SortOrder.None : SortOrder.Descend]
+      const request = { key: keyOf(start), rangeEnd: end === 0 ? '\0' : keyOf(end), revision, limit, sortOrder }
+      const countOnly = read % 5 === 0
+      const { kvs, count } = await store.range(rangeOf({ ...request, countOnly }))
+      const inRange = existing.filter((i) => i >= start && (end === 0 || i < end))
+      const first = (sortOrder === SortOrder.Descend ? inRange.toReversed() : inRange).slice(0, countOnly ? 0 : limit)
+      const context = `SEED=${seed}, step ${step}: ${JSON.stringify(request)}`
+      assert.deepEqual([kvs.map(({ key }) => key), count], [first.map(keyOf), inRange.length], context)
+    }
+  }
+})
