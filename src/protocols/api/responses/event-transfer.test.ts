@@ -117,6 +117,34 @@ for (const [name, options] of Object.entries({
   })
 }
 
+for (const valueCacheBytes of [0, 16 * MiB]) {
+  test(`deleting a range reads only the previous values, each once, with a cache of ${valueCacheBytes} bytes`, async (t) => {
+    const { fixture, store, hub, all, watch } = await scene({ count: 5000, valueBytes: 1, valueCacheBytes })
+    const stream = watch(new PartStream())
+    await fixture.apply(store.applyDeleteRange({ key: 'k', rangeEnd: 'l', prevKv: false }))
+    await fixture.flush()
+    const [getMany, scan] = [t.mock.method(fixture.engine, 'getMany'), t.mock.method(fixture.engine, 'scan')]
+    hub.flush()
+    await until(() => stream.written.length === 2)
+    assert.deepEqual(stream.events, all)
+    assert.deepEqual([getMany.mock.calls.flatMap((call) => call.arguments[0]).length, scan.mock.callCount()], [5000, 0])
+  })
+}
+
+test('a large revocation has the keys of its lease, however far apart they are', async () => {
+  const { fixture, store, hub, keys, watch } = await scene({ count: 9000, valueBytes: 1 })
+  const revoked = keys.filter((_, i) => (i < 4000 ? i % 2 === 0 : i % 20 === 0))
+  const stream = watch(new PartStream())
+  await fixture.apply(store.applyRevoke(revoked))
+  await fixture.flush()
+  hub.flush()
+  await until(() => stream.written.length === 2)
+  assert.deepEqual(
+    stream.events,
+    revoked.map((key) => `${key}=${key}`),
+  )
+})
+
 test('a stalled stream gets one chunk, and its later events and responses follow the message', async () => {
   const { store, hub, memory, all, watch, deleteAll } = await scene()
   const stream = watch(stalled())

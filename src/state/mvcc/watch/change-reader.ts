@@ -3,7 +3,8 @@
  * KiB, each of which can be encoded and sent in under a millisecond.
  */
 import { defined } from '../../../base/assert.ts'
-import { parseRevisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
+import { RequestError } from '../../../base/errors.ts'
+import { parseRevisionKey, revisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, notFound } from '../index/key-index.ts'
 import { offHeapKeyBytesMax } from '../index/key-store.ts'
 import { LoadedRows, type StoreState } from '../state/state.ts'
@@ -11,18 +12,22 @@ import { Change, changeBytes, changesPerYield, isLarge, messageBytesMax, message
 import { emptyValue, type KeyValue, keyValueBytes } from '../types/key-value.ts'
 import type { RowRef } from '../types/requests.ts'
 import { decodeRow } from '../types/row.ts'
+import type { RangeChanges } from './range-changes.ts'
+import type { KeyRange } from './watch-stream.ts'
 
 /** The most previous values that are loaded in one read. */
 const loadRows = 32
 
-/** All changes in a range of revisions. A revision is never split, however many rows it has. */
+/** All changes in a range of revisions, or those of one key range. A revision is never split, however many rows it has. */
 export class ChangeSlice {
   readonly from: number
   readonly upTo: number
   /** In revision order. */
   readonly changes: readonly Change[]
+  readonly #range: KeyRange | undefined
 
-  constructor(from: number, upTo: number, changes: readonly Change[]) {
+  constructor(from: number, upTo: number, changes: readonly Change[], range?: KeyRange) {
+    this.#range = range
     this.from = from
     this.upTo = upTo
     this.changes = changes
@@ -33,8 +38,10 @@ export class ChangeSlice {
     return this.changes.reduce((sum, change) => sum + changeBytes(change), 0)
   }
 
-  has(revision: number): boolean {
-    return this.from <= revision && revision <= this.upTo
+  /** True if the slice has the range's changes from `revision` up to `upTo`. */
+  has(revision: number, { key, rangeEnd }: KeyRange): boolean {
+    if (revision < this.from || revision > this.upTo) return false
+    return this.#range === undefined || (this.#range.key === key && this.#range.rangeEnd === rangeEnd)
   }
 
   /** Splits the slice into the changes up to and including `upTo`, and the newer ones. */
@@ -42,8 +49,8 @@ export class ChangeSlice {
     const at = this.changes.findIndex(({ kv }) => kv.modRevision > upTo)
     const end = at < 0 ? this.changes.length : at
     return [
-      new ChangeSlice(this.from, upTo, this.changes.slice(0, end)),
-      new ChangeSlice(upTo + 1, this.upTo, this.changes.slice(end)),
+      new ChangeSlice(this.from, upTo, this.changes.slice(0, end), this.#range),
+      new ChangeSlice(upTo + 1, this.upTo, this.changes.slice(end), this.#range),
     ]
   }
 }
@@ -62,6 +69,40 @@ export async function readChanges(state: StoreState, from: number): Promise<Chan
     next = upTo + 1
   }
   return new ChangeSlice(from, readFromMemory(state, next, read), read.changes)
+}
+
+/** Reads the slice of one range. The caller must have pinned it against compaction ever since its changes were found. */
+export async function readRangeChanges(
+  state: StoreState,
+  { key, rangeEnd }: KeyRange,
+  from: number,
+  { refs, upTo }: Pick<RangeChanges, 'refs' | 'upTo'>,
+): Promise<ChangeSlice> {
+  const rows = await readRows(state, refs)
+  const changes = refs.map((ref, i) => decodeChange(state.index, ref, rows[i] as Buffer, ref.deleted))
+  return new ChangeSlice(from, upTo, changes, { key, rangeEnd })
+}
+
+/**
+ * Reads the rows of events, which have `deleted`, or of previous values.
+ * @throws RequestError Compacted if a compaction was already deleting an event's row when the caller pinned it
+ */
+export async function readRows(
+  state: StoreState,
+  refs: readonly (RowRef & { readonly deleted?: boolean })[],
+): Promise<readonly Buffer[]> {
+  const inMemory = refs.map(({ main, sub }) => state.rowInMemory(main, sub, noRows))
+  const keys = refs
+    .filter((_, i) => inMemory[i] === undefined)
+    .map(({ main, sub, deleted }) => revisionKey(main, sub, deleted))
+  const fromEngine = keys.length === 0 ? [] : await state.engine.getMany(keys)
+  let next = 0
+  return refs.map((ref, i) => {
+    const row = inMemory[i] ?? fromEngine[next++]
+    if (row !== undefined) return row
+    const isEventRow = ref.deleted !== undefined
+    throw isEventRow && ref.main < state.compactRevision ? new RequestError('Compacted') : state.reportLostRow(ref)
+  })
 }
 
 /** Adds unflushed changes starting at revision `from`. Returns the last revision covered. */
@@ -117,8 +158,12 @@ class ChangeList {
 
 export function decodeChange(index: KeyIndex, { main, sub }: RowRef, row: Buffer, tombstone: boolean): Change {
   const kv = withSharedKey(index, decodeRow(row))
-  if (!tombstone) return new Change(sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
-  const deleted = { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
+  if (tombstone) return deletionOf(kv.key, { main, sub })
+  return new Change(sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
+}
+
+export function deletionOf(key: string, { main, sub }: RowRef): Change {
+  const deleted = { key, createRevision: 0, modRevision: main, version: 0, value: emptyValue, lease: 0n }
   return new Change(sub, true, deleted, undefined, true)
 }
 

@@ -5,7 +5,8 @@
 
 import type { StoreState } from '../state/state.ts'
 import type { Change } from '../types/change.ts'
-import { type ChangeSlice, loadPrevious, readChanges } from './change-reader.ts'
+import { type ChangeSlice, loadPrevious } from './change-reader.ts'
+import type { KeyRange } from './watch-stream.ts'
 
 const maxCachedSlices = 64
 /** Counts rows and previous values. Their encoded events roughly double the memory used. */
@@ -23,16 +24,17 @@ export class ChangeSliceCache {
   }
 
   /**
-   * Returns a slice containing `revision`, which must be neither compacted nor in the future. The caller must hold a
+   * Returns a cached slice that has the range's changes in `revision`, or else the result of `read`. The revision
+   * must be neither compacted nor in the future. The caller must hold a
    * pin, so that compaction does not delete the rows while they are read.
    */
-  async at(revision: number): Promise<ChangeSlice> {
+  async at(revision: number, range: KeyRange, read: () => Promise<ChangeSlice>): Promise<ChangeSlice> {
     const { compactRevision } = this.#state
     if (this.#compactRevision !== compactRevision) this.clear()
     this.#compactRevision = compactRevision
-    const known = this.#cached.find(({ slice }) => slice.has(revision))
+    const known = this.#cached.find(({ slice }) => slice.has(revision, range))
     if (known !== undefined) return known.slice
-    const slice = await readChanges(this.#state, revision)
+    const slice = await read()
     this.#keep([slice])
     return slice
   }

@@ -1,17 +1,20 @@
 /** Plans the events of a large watch message, so that a stream holds only their positions. Watchers of the same events share the work. */
 import { defined } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
-import { revisionKey, revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
-import { LoadedRows, type StoreState } from '../state/state.ts'
+import { revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
+import { type KeyIndex, notFound } from '../index/key-index.ts'
+import { skipUnchanged } from '../index/key-tree.ts'
+import type { StoreState } from '../state/state.ts'
 import type { Change } from '../types/change.ts'
 import type { Event } from '../types/key-value.ts'
 import type { RowRef } from '../types/requests.ts'
 import { type ListSize, type RowBatch, RowPlan } from '../types/row-plan.ts'
-import { decodeChange, findPreviousRow } from './change-reader.ts'
+import { decodeChange, deletionOf, findPreviousRow, readRows } from './change-reader.ts'
 import type { Watcher } from './watcher.ts'
 
 const batchEventsMax = 512
-const noRows = new LoadedRows()
+/** Visiting this many keys of the index costs less than reading one tombstone. */
+const visitsPerTombstone = 8
 
 export interface EventRows {
   readonly change: Change
@@ -106,7 +109,7 @@ export class EventPlanner {
       }
       let batch = list.count === 0 ? undefined : batches.at(-1)
       if (batch === undefined || batch.encodedBytes + bytes > sizes.batchBytesMax || batch.count === batchEventsMax) {
-        batch = new EventBatch(this.#read)
+        batch = new EventBatch(index, this.#read)
         batches.push(batch)
       }
       batch.add(change, previous !== undefined, bytes)
@@ -116,8 +119,8 @@ export class EventPlanner {
     return { lists, batches }
   }
 
-  readonly #read: ReadRuns = (runs) =>
-    readEvents(this.#state, runs).catch((error: unknown) => {
+  readonly #read: ReadRuns = (runs, firstSlots) =>
+    readEvents(this.#state, runs, firstSlots).catch((error: unknown) => {
       if (!this.#isClosed && !(error instanceof RequestError)) this.#onFailure(error as Error)
       throw error
     })
@@ -130,15 +133,19 @@ interface RowRun extends RowRef {
   readonly hasPrevious: boolean
 }
 
-type ReadRuns = (runs: readonly RowRun[]) => Promise<readonly EventRows[]>
+/** @param firstSlots the slot of each run's first key */
+type ReadRuns = (runs: readonly RowRun[], firstSlots: readonly number[]) => Promise<readonly EventRows[]>
 
 class EventBatch implements RowBatch<EventRows> {
   encodedBytes = 0
   count = 0
   readonly #runs: RowRun[] = []
+  readonly #firstSlots: number[] = []
+  readonly #index: KeyIndex
   readonly #read: ReadRuns
 
-  constructor(read: ReadRuns) {
+  constructor(index: KeyIndex, read: ReadRuns) {
+    this.#index = index
     this.#read = read
   }
 
@@ -154,24 +161,39 @@ class EventBatch implements RowBatch<EventRows> {
     const run = this.#runs.at(-1)
     const isNext = run !== undefined && run.main === kv.modRevision && run.sub + run.count === sub
     if (isNext && run.deleted === deleted && run.hasPrevious === hasPrevious) run.count++
-    else this.#runs.push({ main: kv.modRevision, sub, count: 1, deleted, hasPrevious })
+    else {
+      this.#runs.push({ main: kv.modRevision, sub, count: 1, deleted, hasPrevious })
+      this.#firstSlots.push(this.#index.find(kv.key))
+    }
     this.encodedBytes += bytes
     this.count++
   }
 
   read(): Promise<readonly EventRows[]> {
-    return this.#read(this.#runs)
+    return this.#read(this.#runs, this.#firstSlots)
   }
 }
 
-/** @throws RequestError Compacted if a compaction at an event's own revision was already deleting its row */
-async function readEvents(state: StoreState, runs: readonly RowRun[]): Promise<readonly EventRows[]> {
-  const refs = runs.flatMap((run) => Array.from({ length: run.count }, (_, i) => ({ ...run, sub: run.sub + i })))
-  const rows = await readRows(state, refs)
-  const changes = refs.map((ref, i) => decodeChange(state.index, ref, rows[i] as Buffer, ref.deleted))
+/** @throws RequestError as `readRows` does */
+async function readEvents(
+  state: StoreState,
+  runs: readonly RowRun[],
+  firstSlots: readonly number[],
+): Promise<readonly EventRows[]> {
+  const { index } = state
+  const refs = runs.flatMap(({ main, sub, count, deleted, hasPrevious }, at) => {
+    const keys = deleted ? findDeletedKeys(index, { main, sub, count }, firstSlots[at] as number) : []
+    return Array.from({ length: count }, (_, i) => ({ main, sub: sub + i, deleted, hasPrevious, key: keys[i] }))
+  })
+  const unknown = refs.filter(({ key }) => key === undefined)
+  const rows = await readRows(state, unknown)
+  let nextRow = 0
+  const changes = refs.map((ref) =>
+    ref.key === undefined ? decodeChange(index, ref, rows[nextRow++] as Buffer, ref.deleted) : deletionOf(ref.key, ref),
+  )
   const previousRefs = changes
     .filter((_, i) => refs[i]?.hasPrevious)
-    .map((change) => defined(findPreviousRow(state.index, change), 'a pinned revision keeps its keys'))
+    .map((change) => defined(findPreviousRow(index, change), 'a pinned revision keeps its keys'))
   const previousRows = (await readRows(state, previousRefs)).values()
   return changes.map((change, i) => ({
     change,
@@ -179,20 +201,26 @@ async function readEvents(state: StoreState, runs: readonly RowRun[]): Promise<r
   }))
 }
 
-async function readRows(
-  state: StoreState,
-  refs: readonly (RowRef & { readonly deleted?: boolean })[],
-): Promise<readonly Buffer[]> {
-  const inMemory = refs.map(({ main, sub }) => state.rowInMemory(main, sub, noRows))
-  const keys = refs
-    .filter((_, i) => inMemory[i] === undefined)
-    .map(({ main, sub, deleted }) => revisionKey(main, sub, deleted))
-  const fromEngine = keys.length === 0 ? [] : await state.engine.getMany(keys)
-  let next = 0
-  return refs.map((ref, i) => {
-    const row = inMemory[i] ?? fromEngine[next++]
-    if (row !== undefined) return row
-    const isEventRow = ref.deleted !== undefined
-    throw isEventRow && ref.main <= state.compactRevision ? new RequestError('Compacted') : state.reportLostRow(ref)
-  })
+/**
+ * Returns the keys of a run's first tombstones, whose rows then need not be read, because they hold only the key.
+ * A range is deleted in key order, so its keys follow the first in the index. A lease's keys may be too far apart.
+ */
+function findDeletedKeys(
+  index: KeyIndex,
+  { main, sub, count }: Pick<RowRun, 'main' | 'sub' | 'count'>,
+  firstSlot: number,
+): string[] {
+  const found: string[] = []
+  let from: string | undefined = firstSlot < 0 ? undefined : index.slots.keyOf(firstSlot)
+  for (let round = 0; round < visitsPerTombstone && from !== undefined && found.length < count; round++) {
+    const slots: number[] = []
+    from = index.collect({ from, to: undefined }, count, slots, skipUnchanged(main))
+    for (const slot of slots) {
+      const record = index.recordAt(slot, main)
+      if (record === notFound || index.mainRevisionOf(slot, record) !== main) continue
+      if (found.length < count && index.subRevisionOf(slot, record) === sub + found.length)
+        found.push(index.slots.keyOf(slot))
+    }
+  }
+  return found
 }

@@ -1,6 +1,7 @@
 /**
  * Catches up watchers that are behind by sending them past changes, one slice at a time.
  *
+ * A slice has the changes of one range or of all keys (see `SliceSource`).
  * All watchers that need part of a slice are served together. Two rules alternate in choosing the next slice:
  * - The oldest revision that any watcher needs. This pass picks up the other watchers as it reaches them, so any number
  *   of watchers at different revisions share one read of the history.
@@ -17,6 +18,7 @@ import type { StoreState } from '../state/state.ts'
 import { areLarge, type Change, changesPerYield } from '../types/change.ts'
 import { type ChangeSlice, loadPrevious } from './change-reader.ts'
 import { ChangeSliceCache } from './change-slice-cache.ts'
+import type { SliceSource } from './slice-source.ts'
 import type { Watcher } from './watcher.ts'
 import { EventLists, WatcherGroups } from './watcher-group.ts'
 
@@ -39,6 +41,7 @@ interface GroupDelivery {
 export class UnsyncedWatchers {
   readonly #state: StoreState
   readonly #options: UnsyncedWatchersOptions
+  readonly #source: SliceSource
   readonly #slices: ChangeSliceCache
   readonly #groups = new WatcherGroups()
   /** The same watchers as a queue, with the most recently served last. */
@@ -51,8 +54,9 @@ export class UnsyncedWatchers {
   readonly #lastChosen = new Map<string, number>()
   #slicesChosen = 0
 
-  constructor(state: StoreState, options: UnsyncedWatchersOptions) {
+  constructor(state: StoreState, source: SliceSource, options: UnsyncedWatchersOptions) {
     this.#state = state
+    this.#source = source
     this.#options = options
     this.#slices = new ChangeSliceCache(state)
   }
@@ -136,19 +140,22 @@ export class UnsyncedWatchers {
   /** Damage fails the watcher's stream, so that its client resumes elsewhere. Watchers of intact revisions go on. */
   async #catchUp(watcher: Watcher): Promise<void> {
     try {
-      await this.#catchUpFrom(watcher.next)
+      await this.#catchUpWith(watcher)
     } catch (error) {
       if (!isStateDamage(error)) throw error
       if (!this.#closed) watcher.stream.fail(error)
     }
   }
 
-  /** Serves all watchers whose next revision is `revision` or a later one in the same slice. */
-  async #catchUpFrom(revision: number): Promise<void> {
+  /** Serves all watchers that need the same slice as `chosen`, from its next revision or a later one. */
+  async #catchUpWith(chosen: Watcher): Promise<void> {
+    const revision = chosen.next
     const unpin = this.#state.pins.pin(revision - 1)
     try {
-      const slice = await this.#slices.at(revision)
-      const needsSlice = ({ next }: Watcher): boolean => revision <= next && next <= slice.upTo
+      const backlog = { watchers: this.#queue.size, ranges: this.#groups.groupCount }
+      const read = () => this.#source.read(chosen, revision, backlog, () => this.#waitForTurn(chosen))
+      const slice = await this.#slices.at(revision, chosen, read)
+      const needsSlice = (watcher: Watcher): boolean => revision <= watcher.next && slice.has(watcher.next, watcher)
       const recipients = [...this.#queue].filter(needsSlice)
       const deliveries =
         slice.changes.length > changesPerYield
@@ -223,6 +230,7 @@ export class UnsyncedWatchers {
   #advance(watcher: Watcher, upTo: number): void {
     this.#credit -= workCost.key
     watcher.next = upTo + 1
+    this.#source.skipToNextChange(watcher)
     if (watcher.next > this.#state.revision) {
       this.remove(watcher)
       this.#options.onCaughtUp(watcher)

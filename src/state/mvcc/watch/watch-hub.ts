@@ -4,9 +4,9 @@
  * A watcher is either synced or behind. Synced watchers receive changes when the server flushes a batch of applies,
  * after it has responded to the writers. A few messages are sent directly. The rest are sent in rounds (`WatchRounds`). A
  * watcher falls behind if:
- * - it starts at a past revision
+ * - it starts at a past revision, and its range may have changed since
  * - its stream is full
- * - it needs a previous value that is only on disk
+ * - it needs a previous value that is only on disk, unless the message is large
  * - the events that wait for a round have used up their memory
  *
  * A watcher that is behind is served from the store until it has caught up. It then becomes synced in the same event
@@ -21,13 +21,15 @@
 
 import { assert, defined } from '../../../base/assert.ts'
 import { assertCount, assertQueue } from '../../../base/bookkeeping.ts'
-import { keyRange, openEnd } from '../../../base/bytes.ts'
+import { openEnd } from '../../../base/bytes.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
 import { newestRecord } from '../index/key-index.ts'
 import type { Store } from '../store.ts'
 import { areLarge, type Change, changesPerYield, totalChangeBytes } from '../types/change.ts'
 import type { ChangeListener } from '../write/writer.ts'
 import { EventPlanner } from './event-plan.ts'
+import { spanOf } from './range-changes.ts'
+import { SliceSource } from './slice-source.ts'
 import { UnsyncedWatchers, type UnsyncedWatchersOptions } from './unsynced-watchers.ts'
 import { EventBatch, WatchRounds } from './watch-rounds.ts'
 import { HubStream, type WatchSink, type WatchStream, type WatchStreamHost } from './watch-stream.ts'
@@ -84,6 +86,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly #store: Store
   readonly #options: WatchHubOptions
   readonly #synced = new WatcherGroups()
+  readonly #source: SliceSource
   readonly #behind: UnsyncedWatchers
   readonly #rounds: WatchRounds
   readonly #streams = new Set<HubStream>()
@@ -109,7 +112,8 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#options = options
     this.fragmentBytes = options.fragmentBytes
     this.planner = new EventPlanner(store.state, options.fragmentBytes, options.onFailure)
-    this.#behind = new UnsyncedWatchers(store.state, {
+    this.#source = new SliceSource(store.state, store.loadFailure === undefined)
+    this.#behind = new UnsyncedWatchers(store.state, this.#source, {
       ...options,
       onCaughtUp: (watcher) => this.registerWatcher(watcher),
     })
@@ -214,15 +218,16 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     return first === undefined ? this.#store.revision : first.revision - 1
   }
 
-  mayHaveChanged({ key, rangeEnd, start }: Watcher): boolean {
+  mayHaveChanged(watcher: Watcher): boolean {
     const { index } = this.#store.state
-    const span = keyRange(key, rangeEnd === '' ? `${key}\0` : rangeEnd)
+    const { start } = watcher
     const slots: number[] = []
-    index.collect(span, inspectedKeysMax + 1, slots)
+    index.collect(spanOf(watcher), inspectedKeysMax + 1, slots)
     return slots.length > inspectedKeysMax || slots.some((slot) => index.mainRevisionOf(slot, newestRecord) >= start)
   }
 
   registerWatcher(watcher: Watcher): void {
+    this.#source.skipToNextChange(watcher)
     if (watcher.next > this.#store.revision) {
       watcher.status = 'synced'
       this.#synced.add(watcher)
@@ -330,7 +335,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
       if (lastRevision < watcher.next) return
       const events = lists.undeliveredFor(watcher)
       if (events.length === 0) return
-      if ((watcher.prevKv && lists.lacksPrevious) || watcher.stream.full) {
+      if ((watcher.prevKv && lists.lacksPrevious && !areLarge(changes)) || watcher.stream.full) {
         watcher.next = Math.max(watcher.next, firstRevision)
         this.#fallBehind(watcher)
         return
@@ -351,12 +356,12 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
 
   #queue(group: WatcherGroup, batch: EventBatch): void {
     const { firstRevision, lastRevision, changes } = batch
-    const previousOnDisk = changes.some((change) => change.previousOnDisk)
+    const needsLoad = changes.some((change) => change.previousOnDisk) && !areLarge(changes)
     this.#flushCost += workCost.key * group.size
     group.forEach((watcher) => {
       if (lastRevision < watcher.next) return
       if (watcher.queued === undefined) watcher.next = Math.max(watcher.next, firstRevision)
-      if (previousOnDisk && watcher.prevKv) this.#fallBehind(watcher)
+      if (needsLoad && watcher.prevKv) this.#fallBehind(watcher)
       else this.#rounds.add(watcher, batch)
     })
   }

@@ -86,6 +86,11 @@ export class WatcherGroups {
     return this.#watchers
   }
 
+  /** The number of distinct keys and ranges. */
+  get groupCount(): number {
+    return this.#keys.size + this.#ranges.size
+  }
+
   /** The number of watchers that requested previous values. */
   get wantPrevious(): number {
     return this.#wantPrevious

@@ -1,0 +1,125 @@
+/**
+ * Finds the past changes of one watched range in the key index, so that its watchers need not read unrelated history.
+ *
+ * The index has every row that compaction has not deleted, and a compaction deletes no row in or after its revision.
+ * From the compact revision on, the index and a scan of the rows therefore give the same changes.
+ */
+import { keyRange } from '../../../base/bytes.ts'
+import { type KeyIndex, notFound } from '../index/key-index.ts'
+import { type KeySpan, skipUnchanged } from '../index/key-tree.ts'
+import type { StoreState } from '../state/state.ts'
+import { changesPerYield, messageBytesMax, messageChangesMax } from '../types/change.ts'
+import type { RowRef } from '../types/requests.ts'
+import type { KeyRange } from './watch-stream.ts'
+
+/** `findNextChange` gives up on more keys than this, because it runs for many watchers without yielding. */
+const inspectedKeysMax = 64
+
+export interface ChangeRef extends RowRef {
+  readonly deleted: boolean
+  readonly bytes: number
+}
+
+/** All changes of a range in some revisions. */
+export interface RangeChanges {
+  /** In revision order, and about as many as fit a watch message. */
+  readonly refs: readonly ChangeRef[]
+  /** The last revision covered. No revision is covered if the first has too many changes to sort. */
+  readonly upTo: number
+  /** True if the range has further changes. */
+  readonly hasMore: boolean
+  readonly keysVisited: number
+}
+
+export function spanOf({ key, rangeEnd }: KeyRange): KeySpan {
+  return keyRange(key, rangeEnd === '' ? `${key}\0` : rangeEnd)
+}
+
+/**
+ * Returns the first revision from `from` on that may have changed the range, or the revision after the current one.
+ * `from` must be neither compacted nor in the future.
+ */
+export function findNextChange({ index, revision }: StoreState, range: KeyRange, from: number): number {
+  const slots: number[] = []
+  if (index.collect(spanOf(range), inspectedKeysMax, slots, skipUnchanged(from)) !== undefined) return from
+  let next = revision + 1
+  for (const slot of slots) {
+    const record = index.firstRecordFrom(slot, from)
+    if (record !== notFound) next = Math.min(next, index.mainRevisionOf(slot, record))
+  }
+  return next
+}
+
+/** Finds the oldest changes of a range from revision `from` on. The caller must pin the revision before it. */
+export async function findRangeChanges(
+  { index, revision, steps }: StoreState,
+  range: KeyRange,
+  from: number,
+  waitForTurn: () => Promise<void>,
+): Promise<RangeChanges> {
+  const oldest = new OldestChanges(from, revision)
+  const span = spanOf(range)
+  let keysVisited = 0
+  for (let next: string | undefined = span.from; next !== undefined && oldest.upTo >= from; ) {
+    if (keysVisited > 0) await waitForTurn()
+    const slots: number[] = []
+    next = index.collect({ from: next, to: span.to }, steps.keys, slots, skipUnchanged(from))
+    let added = 0
+    for (const slot of slots) {
+      if (added >= steps.keys) {
+        next = index.slots.keyOf(slot)
+        break
+      }
+      added += oldest.addKey(index, slot)
+      keysVisited++
+    }
+  }
+  oldest.trim()
+  return { refs: oldest.refs, upTo: oldest.upTo, hasMore: oldest.upTo < revision, keysVisited }
+}
+
+/** Selects the oldest changes from keys that arrive in any order. `refs` has every change of those keys up to `upTo`. */
+class OldestChanges {
+  readonly refs: ChangeRef[] = []
+  upTo: number
+  readonly #from: number
+  #addedSinceTrim = 0
+
+  constructor(from: number, upTo: number) {
+    this.#from = from
+    this.upTo = upTo
+  }
+
+  /** Returns the number of changes added. */
+  addKey(index: KeyIndex, slot: number): number {
+    let added = 0
+    let record = index.firstRecordFrom(slot, this.#from)
+    for (; record !== notFound; record = index.recordAfter(slot, record), added++) {
+      const main = index.mainRevisionOf(slot, record)
+      if (main > this.upTo) break
+      const [sub, deleted] = [index.subRevisionOf(slot, record), index.versionOf(slot, record) === 0]
+      this.refs.push({ main, sub, deleted, bytes: index.rowBytesOf(slot, record) })
+      if (++this.#addedSinceTrim === messageChangesMax) this.trim()
+    }
+    return added
+  }
+
+  /** Sorts the changes, and drops the revisions that belong in a later message. */
+  trim(): void {
+    const { refs } = this
+    this.#addedSinceTrim = 0
+    refs.sort((a, b) => a.main - b.main || a.sub - b.sub)
+    let bytes = 0
+    let revisionStart = 0
+    for (const [i, ref] of refs.entries()) {
+      if (ref.main !== refs[revisionStart]?.main) revisionStart = i
+      const isFull = revisionStart === i && (i >= messageChangesMax || bytes >= messageBytesMax)
+      if (isFull || i >= changesPerYield) {
+        this.upTo = ref.main - 1
+        refs.length = revisionStart
+        return
+      }
+      bytes += ref.bytes
+    }
+  }
+}
