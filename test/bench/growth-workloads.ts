@@ -21,12 +21,14 @@ export interface Server {
   readonly sockets: WatchSocket[]
 }
 
-interface Workload {
+export interface Workload {
   readonly work: string
+  /** Runs first, and is not measured. */
+  readonly prepare?: (server: Server) => Promise<unknown>
   readonly run: (server: Server) => Promise<unknown>
 }
 
-interface Dimension {
+export interface Dimension {
   readonly of: string
   readonly size: number
   readonly prepare?: (server: Server) => Promise<unknown>
@@ -35,7 +37,7 @@ interface Dimension {
 }
 
 const auth = AuthService.methods
-const long = { deadlineMs: 3_600_000 }
+export const long = { deadlineMs: 3_600_000 }
 const inFlight = 32
 const perTxn = 500
 const all = { key: 'k', rangeEnd: 'l' }
@@ -145,7 +147,7 @@ export async function warmUp({ client }: Server): Promise<void> {
 }
 
 /** Calls `act` `count` times with bounded concurrency. */
-async function each(count: number, act: (i: number) => Promise<unknown>): Promise<void> {
+export async function each(count: number, act: (i: number) => Promise<unknown>): Promise<void> {
   let next = 0
   const work = async (): Promise<void> => {
     while (next < count) await act(next++)
@@ -153,7 +155,7 @@ async function each(count: number, act: (i: number) => Promise<unknown>): Promis
   await Promise.all(Array.from({ length: inFlight }, work))
 }
 
-async function range(client: TestClient, request: RangeRequestInit): Promise<void> {
+export async function range(client: TestClient, request: RangeRequestInit): Promise<void> {
   const { count } = await client.call(methods.range, request, long)
   if (count === 0) throw new Error('a range that was to have keys has none')
 }
@@ -162,12 +164,12 @@ function reads(client: TestClient, request: RangeRequestInit = {}): Promise<void
   return each(aThousand, () => client.call(methods.range, { key: 'k', ...request }))
 }
 
-function txn(client: TestClient, success: readonly RequestOpInit[]): Promise<unknown> {
+export function txn(client: TestClient, success: readonly RequestOpInit[]): Promise<unknown> {
   return client.call(methods.txn, { success }, long)
 }
 
-function put(key: string, lease = 0n): RequestOpInit {
-  return { request: { case: 'requestPut', value: { key, value: Buffer.from('v'), lease } } }
+export function put(key: string, lease = 0n, value: Buffer = Buffer.from('v')): RequestOpInit {
+  return { request: { case: 'requestPut', value: { key, value, lease } } }
 }
 
 function putKeys({ client, size }: Server, lease = 0n): Promise<void> {
@@ -184,7 +186,7 @@ function putRevisions({ client, size }: Server): Promise<void> {
   return each(size, () => client.put('k', 'v'))
 }
 
-async function compact(client: TestClient): Promise<void> {
+export async function compact(client: TestClient): Promise<void> {
   const { header } = await client.put('last', 'v')
   await client.call(methods.compact, { revision: header?.revision, physical: true }, long)
 }
@@ -234,14 +236,14 @@ async function closeAll({ client, sockets }: Server): Promise<void> {
 }
 
 /** Resolves when all watches are created. */
-async function watch({ endpoint }: Server, ranges: readonly WatchCreateRequestInit[]): Promise<WatchSocket> {
+export async function watch({ endpoint }: Server, ranges: readonly WatchCreateRequestInit[]): Promise<WatchSocket> {
   const socket = await WatchSocket.open(endpoint)
   for (const value of ranges) socket.request(WatchRequest.encode({ requestUnion: { case: 'createRequest', value } }))
   await until(() => socket.created === ranges.length, socket)
   return socket
 }
 
-async function until(done: () => boolean, ...sockets: readonly WatchSocket[]): Promise<void> {
+export async function until(done: () => boolean, ...sockets: readonly WatchSocket[]): Promise<void> {
   const isDone = (): boolean => {
     for (const socket of sockets) socket.check()
     return done()

@@ -8,18 +8,14 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { TestClient } from '../support/client.ts'
-import { pollUntil } from '../support/eventually.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
+import { threadCpuMs, untilIdle } from './cpu-time.ts'
 import { formatDecimal, formatInteger, Table } from './figures.ts'
 import { dimensions, type Server, warmUp } from './growth-workloads.ts'
 import { type Subject, startKeelson } from './subjects.ts'
 
 const times = 10
-/** The event loop counts as idle if it used less CPU time than this during one pause. */
-const idleMs = 5
-const idlePauseMs = 100
 
 interface Measured {
   readonly usedMs: number
@@ -47,17 +43,13 @@ class Meter {
     return { usedMs: this.#usedMs() - before, longestMs }
   }
 
-  async #untilIdle(): Promise<void> {
-    await pollUntil('the server is idle', async () => {
-      const before = this.#usedMs()
-      await pause(idlePauseMs)
-      return this.#usedMs() - before < idleMs
-    })
+  #untilIdle(): Promise<void> {
+    return untilIdle(() => this.#usedMs())
   }
 
   /** CPU time of the main thread. */
   #usedMs(): number {
-    return Number(readFileSync(`/proc/${this.#pid}/schedstat`, 'latin1').split(' ', 1)[0]) / 1e6
+    return threadCpuMs(this.#pid, this.#pid)
   }
 }
 
@@ -86,7 +78,10 @@ export async function growth(): Promise<void> {
       await warmUp(server)
       await prepare?.(server)
       const measured: Measured[] = []
-      for (const { run } of works) measured.push(await meter.measure(() => run(server)))
+      for (const work of works) {
+        await work.prepare?.(server)
+        measured.push(await meter.measure(() => work.run(server)))
+      }
       results.push(measured)
       await subject.stop()
     }

@@ -16,6 +16,9 @@ import { fastPath } from './fast-path.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { growth } from './growth.ts'
 import { h2load, type LoadResult, warmUp, writeBody } from './h2load.ts'
+import { interfaces } from './interfaces/interfaces.ts'
+import { compareCpuTime } from './interfaces/run.ts'
+import { unrelatedData } from './interfaces/unrelated-data.ts'
 import { largeStore } from './large-store.ts'
 import { overheads } from './overheads.ts'
 import { regions } from './regions.ts'
@@ -35,6 +38,10 @@ Workloads that run only on request (--only growth, --only regions and so on):
                     overheads:start,memory runs only those. image-start and image-get run start and get as the image does
   growth            CPU time of single operations with many keys, revisions, watchers, leases, clients or users,
                     and with ten times as many; without etcd
+  unrelated         CPU time of requests next to data that they do not need: resumed watches, the first key behind deleted
+                    ones, a list in pages, and a delete under a watcher with prev_kv
+  interfaces        CPU time of less common requests: ranges, transactions, leases, watchers, maintenance, auth, elections;
+                    interfaces:leases,auth runs only those
   large-store       start, kill, compaction, receiver, probes: the costs that could grow with the store; without etcd;
                     large-store:start,kill runs only those
   fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
@@ -45,10 +52,11 @@ Workloads that run only on request (--only growth, --only regions and so on):
   --only WORD       tables and rows whose name contains the word; put:1x1 runs only that row
   --seconds N       duration of each run (3)
   --rounds N        runs per row; the median is reported (3)
+  --keys LIST       store sizes, for unrelated (100000) and interfaces (7000,60000)
   --starts N        number of failovers (20)
   --delays LIST     milliseconds between members, one way, for fast-path (10)
   --in-flight LIST  puts in flight, for fast-path (1,512)
-  --beside FOLDER   another build of Keelson, measured too; for overheads and large-store
+  --beside FOLDER   another build of Keelson, measured too; for overheads, large-store, unrelated and interfaces
   --profile         leave a CPU profile of Keelson in the current folder
   --help
 
@@ -64,6 +72,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: '' },
     delays: { type: 'string', default: '10' },
     'in-flight': { type: 'string', default: '1,512' },
+    keys: { type: 'string' },
     beside: { type: 'string' },
     profile: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -73,6 +82,7 @@ const seconds = number(options.seconds)
 const rounds = number(options.rounds)
 const nodes = number(options.nodes)
 const starts = number(options.starts)
+const profile = options.profile ? ['--cpu-prof', '--cpu-prof-dir=.'] : []
 
 function number(text: string): number {
   const value = Number(text)
@@ -186,7 +196,6 @@ async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
 async function running(): Promise<void> {
   if (askedWorks.length === 0) return
   await using data = await temporaryDirectory()
-  const profile = options.profile ? ['--cpu-prof', '--cpu-prof-dir=.'] : []
   const keelson = await startKeelson(nodes, join(data.path, 'keelson'), { nodeArgs: profile })
   const etcd = etcdMissing() === undefined ? await startEtcd(nodes, join(data.path, 'etcd')) : undefined
   for (const endpoint of [keelson.endpoint, etcd?.endpoint]) {
@@ -212,6 +221,18 @@ async function bench(): Promise<void> {
   }
   if (onlyName === 'large-store') {
     await largeStore({ rounds, parts: onlyParts?.split(','), beside: options.beside })
+    return
+  }
+  if (onlyName === 'unrelated' || onlyName === 'interfaces') {
+    const [groups, keys] = onlyName === 'unrelated' ? [unrelatedData, '100000'] : [interfaces, '7000,60000']
+    const sizes = (options.keys ?? keys).split(',').map(number)
+    await compareCpuTime(groups, {
+      rounds,
+      sizes,
+      parts: onlyParts?.split(','),
+      beside: options.beside,
+      nodeArgs: profile,
+    })
     return
   }
   if (options.only === 'fast-path') {
