@@ -13,6 +13,8 @@ export interface NetworkConditions {
   readonly delayMax: number
   /** Additional loss rate for appends with fast entries, which leaves other members with only their slots. */
   readonly fastAppendLossRate: number
+  /** Additional loss rate for all appends with entries, which small messages such as offers then overtake. */
+  readonly appendLossRate: number
 }
 
 /** Exclusive upper bound of a delay, in steps. */
@@ -42,9 +44,11 @@ export class Network {
   }
 
   send(message: Message): void {
-    const { lossRate, fastAppendLossRate } = this.conditions
+    const { lossRate, fastAppendLossRate, appendLossRate } = this.conditions
     const isFast = fastAppendLossRate > 0 && message.entries.some(({ mark }) => mark === 'fast')
-    if (this.isCut(message.from, message.to) || this.#random.chance(lossRate + (isFast ? fastAppendLossRate : 0))) {
+    const isAppend = message.type === 'MsgApp' && message.entries.length > 0
+    const moreRate = isFast ? fastAppendLossRate : isAppend ? appendLossRate : 0
+    if (this.isCut(message.from, message.to) || this.#random.chance(lossRate + moreRate)) {
       this.onLost(message)
       return
     }
@@ -90,6 +94,12 @@ export class Network {
       for (let to = 1; to <= this.#members; to++)
         if (group.includes(from) !== group.includes(to)) this.#cutLink(from, to)
     }
+  }
+
+  /** Repairs the link between two members, in both directions. */
+  connect(one: number, other: number): void {
+    this.#cut[this.#link(one, other)] = 0
+    this.#cut[this.#link(other, one)] = 0
   }
 
   heal(): void {

@@ -66,6 +66,8 @@ export interface Profile {
   readonly fastOffRate: number
   /** Per append with a fast entry. */
   readonly fastAppendLossRate: number
+  /** Per append with entries. */
+  readonly appendLossRate: number
   /** Per fast commit, offer or recovery: the leader is deposed while few logs have those entries. */
   readonly ambushRate: number
 }
@@ -129,6 +131,7 @@ function drawMixture(random: Random): Profile {
     earlyCommitRate: 0,
     fastOffRate: 0,
     fastAppendLossRate: 0,
+    appendLossRate: 0,
     ambushRate: 0,
   }
 }
@@ -169,6 +172,8 @@ function withEarlyCommit(random: Random, profile: Profile): Profile {
     ...profile,
     members,
     pool: members + random.pick([0, 1, 2]),
+    raft: { ...profile.raft, maxProbeBytes: random.pick([0, 100]) },
+    appendLossRate: random.pick([0, 0, 0.3]),
     earlyCommitRate: random.pick([1, 1, 1, 0.7]),
     readRate: random.pick([0.1, 0.5]),
     slowDiskRate: random.pick([0, 0, 0.01]),
@@ -266,6 +271,7 @@ export function withoutFaults(profile: Profile): Profile {
     reportRate: 0,
     snapshotUnavailableRate: 0,
     fastAppendLossRate: 0,
+    appendLossRate: 0,
     ambushRate: 0,
   }
 }

@@ -30,6 +30,7 @@ export type Rule =
   | 'one config change at a time'
   | 'a leader commits config changes'
   | 'a quorum stores what is committed'
+  | 'only offered entries are committed early'
   | 'a read index is committed'
   | 'commit never goes back'
   | 'reads are linearizable'

@@ -56,6 +56,8 @@ export class Simulation implements World {
   /** Crashes at the next step. */
   #crashNext: Member | undefined
   #termsSeen = 0
+  /** The highest index offered in each term. */
+  readonly #offered = new Map<number, number>()
   #proposals = 0
   // Pending reports to snapshot senders, due once the snapshot has arrived or been lost.
   readonly #snapshotReports: { readonly due: number; readonly report: () => void }[] = []
@@ -142,6 +144,9 @@ export class Simulation implements World {
   }
 
   checkStoredOnQuorum({ index, term }: EntryId): void {
+    if (index > (this.#offered.get(term) ?? 0)) {
+      throw new Violation('only offered entries are committed early', `${index}/${term} is beyond every offer`)
+    }
     const holds = (id: MemberId): boolean => this.#member(id).storage.entries.term(index) === term
     if (isQuorum(voterSets(this.checker.configAt(index)), holds)) return
     throw new Violation('a quorum stores what is committed', `${index}/${term} is committed early without one`)
@@ -157,12 +162,26 @@ export class Simulation implements World {
   }
 
   /** Sometimes keeps the offered entries from the other members, so that the next leader may not have them. */
-  #onOffer({ from, to }: Message): void {
+  #onOffer({ from, to, term, index, stored }: Message): void {
+    this.#offered.set(term, Math.max(this.#offered.get(term) ?? 0, index, stored))
     if (this.#ambush !== undefined) return
     this.onFastEntries(this.#member(from))
     if (this.#ambush === undefined || this.random.chance(0.5)) return
     this.#ambush = undefined
-    this.#isolate([from, to])
+    if (this.random.chance(0.5)) this.#isolate([from, to])
+    else this.#replaceUnnoticed(from, to)
+  }
+
+  /** The others elect a successor. The leader's last follower still reaches one of them, which may not be that successor. */
+  #replaceUnnoticed(leader: MemberId, follower: MemberId): void {
+    this.#isolate([leader, follower])
+    const others = this.#members.filter(({ id, running }) => running && id !== leader && id !== follower)
+    if (others.length === 0) return
+    const bridge = this.random.pick(others).id
+    this.#network.connect(Number(follower), Number(bridge))
+    this.trace?.(`${follower} still reaches ${bridge}`)
+    for (const member of others) member.call((node) => node.forgetLeader())
+    this.random.pick(others).call((node) => node.campaign())
   }
 
   #isolate(group: readonly MemberId[]): void {

@@ -54,7 +54,7 @@ export const brokenEarlyCommitRules = {
   },
   'copies-old-voters': (replace) => replace(OfferReceiver.prototype, 'knowsVoters', () => true),
   'copies-old-term': (replace) => replace(OfferReceiver.prototype, 'forgetCopies', () => undefined),
-  'copies-beyond-offer': (replace) => replace(OfferReceiver.prototype, 'limitToOffer', (index) => index),
+  'copies-beyond-offer': (replace) => replace(OfferReceiver.prototype, 'offeredIndex', () => Number.MAX_SAFE_INTEGER),
 
   'early-read-at-commit': (replace) => {
     replace(EarlyCommitLeader.prototype, 'readIndex', function (this: EarlyCommitLeader) {

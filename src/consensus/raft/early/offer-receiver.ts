@@ -63,10 +63,14 @@ export class OfferReceiver {
   #countMajority(): Index {
     const core = this.#core
     const offer = this.#counted
-    if (offer === undefined || offer.stored <= core.log.committed || !this.knowsVoters(core, offer)) return 0
-    const storedBy = (voter: MemberId): Index =>
-      voter === core.id || voter === offer.from ? offer.stored : (this.#acknowledged.get(voter) ?? 0)
-    return this.limitToOffer(this.majorityIndex(core, storedBy), offer)
+    if (offer === undefined) return 0
+    const limit = this.offeredIndex(offer)
+    if (limit <= core.log.committed || !this.knowsVoters(core, offer)) return 0
+    const storedBy = (voter: MemberId): Index => {
+      if (voter === core.id) return limit
+      return voter === offer.from ? offer.stored : (this.#acknowledged.get(voter) ?? 0)
+    }
+    return Math.min(limit, this.majorityIndex(core, storedBy))
   }
 
   // Each of the following rules is a method, so that the simulation can break it.
@@ -81,8 +85,8 @@ export class OfferReceiver {
   }
 
   /** The other voters alone can be a majority, but the leader's reads wait only for what it has offered. */
-  limitToOffer(index: Index, offer: Message): Index {
-    return Math.min(index, offer.stored)
+  offeredIndex(offer: Message): Index {
+    return offer.stored
   }
 
   storedIndex({ log }: Core): Index {
