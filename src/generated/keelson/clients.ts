@@ -513,6 +513,11 @@ export interface ClientInfo {
   readonly blockedSeconds: number
   /** The memory that the client's requests and responses hold now. */
   readonly memoryBytes: number
+  /**
+   * While `blocked_seconds` is set: the names of the members that serve the client nevertheless, because they have restarted
+   * or joined since the block, or have missed it.
+   */
+  readonly notBlockedOn: readonly string[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -530,6 +535,7 @@ export interface ClientInfoInit {
   readonly load?: number | undefined
   readonly blockedSeconds?: number | undefined
   readonly memoryBytes?: number | undefined
+  readonly notBlockedOn?: readonly string[] | undefined
 }
 
 export const ClientInfo: Codec<ClientInfo, ClientInfoInit> = {
@@ -611,6 +617,11 @@ export function sizeClientInfo(m: ClientInfoInit): number {
   if (m.memoryBytes !== undefined && m.memoryBytes !== 0) {
     bytes += 1 + sizeNumber(m.memoryBytes)
   }
+  if (m.notBlockedOn !== undefined) {
+    for (const item of m.notBlockedOn) {
+      bytes += 1 + sizeUtf8(item)
+    }
+  }
   return bytes
 }
 
@@ -678,6 +689,12 @@ export function writeClientInfo(m: ClientInfoInit, buffer: Buffer, start: number
     buffer[at++] = 104
     at = writeNumber(buffer, at, m.memoryBytes)
   }
+  if (m.notBlockedOn !== undefined) {
+    for (const item of m.notBlockedOn) {
+      buffer[at++] = 114
+      at = writeUtf8(buffer, at, item)
+    }
+  }
   return at
 }
 
@@ -695,6 +712,7 @@ const fieldsOfClientInfo: FieldNames = {
   11: 'load',
   12: 'blocked_seconds',
   13: 'memory_bytes',
+  14: 'not_blocked_on',
 }
 
 export function readClientInfo(r: Reader): ClientInfo {
@@ -711,6 +729,7 @@ export function readClientInfo(r: Reader): ClientInfo {
   let load: number = 0
   let blockedSeconds: number = 0
   let memoryBytes: number = 0
+  const notBlockedOn: string[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -760,6 +779,9 @@ export function readClientInfo(r: Reader): ClientInfo {
       case 104:
         memoryBytes = r.int64Number()
         break
+      case 114:
+        notBlockedOn.push(r.utf8())
+        break
       default:
         r.skip(tag, 'keelson.clients.ClientInfo', fieldsOfClientInfo)
     }
@@ -778,6 +800,7 @@ export function readClientInfo(r: Reader): ClientInfo {
     load,
     blockedSeconds,
     memoryBytes,
+    notBlockedOn,
   }
 }
 
@@ -796,6 +819,7 @@ export function createClientInfo(init?: ClientInfoInit): ClientInfo {
     load: init?.load ?? 0,
     blockedSeconds: init?.blockedSeconds ?? 0,
     memoryBytes: init?.memoryBytes ?? 0,
+    notBlockedOn: [...(init?.notBlockedOn ?? [])],
   }
 }
 
@@ -815,6 +839,8 @@ export function toJsonClientInfo(m: ClientInfoInit, lists: ListsToJson = eagerLi
   if (m.load !== undefined && m.load !== 0) json['load'] = String(m.load)
   if (m.blockedSeconds !== undefined && m.blockedSeconds !== 0) json['blocked_seconds'] = m.blockedSeconds
   if (m.memoryBytes !== undefined && m.memoryBytes !== 0) json['memory_bytes'] = String(m.memoryBytes)
+  if (m.notBlockedOn !== undefined && m.notBlockedOn.length > 0)
+    json['not_blocked_on'] = m.notBlockedOn.map((item) => item)
   return json
 }
 
@@ -842,6 +868,11 @@ export function fromJsonClientInfo(json: unknown, depth = 0): ClientInfo {
       'keelson.clients.ClientInfo.blocked_seconds',
     ),
     memoryBytes: fromInt64Number(pick(from, 'memory_bytes', 'memoryBytes'), 'keelson.clients.ClientInfo.memory_bytes'),
+    notBlockedOn: fromList(
+      pick(from, 'not_blocked_on', 'notBlockedOn'),
+      'keelson.clients.ClientInfo.not_blocked_on',
+      fromText,
+    ),
   }
 }
 

@@ -1,30 +1,56 @@
 /** Adds up the client lists of several members. */
-import { ClientInfo, Traffic } from '../../generated/keelson/clients.ts'
+import { ClientInfo, type ClientListResponse, Traffic } from '../../generated/keelson/clients.ts'
 import { byLoad, distinctDetails } from './client-table.ts'
 import { busiestPrefixes } from './key-sample.ts'
 
-/** Returns one entry for each client id, the heaviest first. */
-export function mergeClients(parts: readonly ClientInfo[]): ClientInfo[] {
-  const merged = new Map<string, ClientInfo[]>()
-  for (const part of parts) merged.set(part.id, [...(merged.get(part.id) ?? []), part])
-  return [...merged].map(([id, own]) => mergeClient(id, own)).sort(byLoad)
+interface MemberList {
+  readonly member: string
+  readonly response: Pick<ClientListResponse, 'clients' | 'more'>
 }
 
-function mergeClient(id: string, parts: readonly ClientInfo[]): ClientInfo {
+/** Returns one entry for each client id, the heaviest first. */
+export function mergeClients(lists: readonly MemberList[]): ClientInfo[] {
+  const merged = new Map<string, Map<MemberList, ClientInfo>>()
+  for (const list of lists)
+    for (const part of list.response.clients) merged.set(part.id, (merged.get(part.id) ?? new Map()).set(list, part))
+  return [...merged].map(([id, byMember]) => mergeClient(id, byMember, lists)).sort(byLoad)
+}
+
+/** A truncated list may omit a client that its member blocks, so only a complete list proves that a block is missing. */
+function findMembersWithoutBlock(
+  byMember: ReadonlyMap<MemberList, ClientInfo>,
+  lists: readonly MemberList[],
+): string[] {
+  return lists.flatMap((list) => {
+    const part = byMember.get(list)
+    return (part === undefined ? !list.response.more : part.blockedSeconds === 0) ? [list.member] : []
+  })
+}
+
+function mergeClient(
+  id: string,
+  byMember: ReadonlyMap<MemberList, ClientInfo>,
+  lists: readonly MemberList[],
+): ClientInfo {
+  const parts = [...byMember.values()]
+  const blockedSeconds = Math.max(...parts.map((part) => part.blockedSeconds))
   return ClientInfo.create({
     id,
     user: parts[0]?.user ?? '',
     certificateNames: distinctDetails(parts.flatMap(({ certificateNames }) => certificateNames)),
     addresses: distinctDetails(parts.flatMap(({ addresses }) => addresses)),
     userAgents: distinctDetails(parts.flatMap(({ userAgents }) => userAgents)),
-    members: parts.flatMap(({ members }) => members).sort(),
+    members: [...byMember]
+      .flatMap(([{ member }, { load, connections }]) => (load + connections > 0 ? [member] : []))
+      .sort(),
     connections: sum(parts, ({ connections }) => connections),
     watchers: sum(parts, ({ watchers }) => watchers),
     reads: mergeTraffic(parts.flatMap(({ reads }) => reads ?? [])),
     writes: mergeTraffic(parts.flatMap(({ writes }) => writes ?? [])),
     load: sum(parts, ({ load }) => load),
     memoryBytes: sum(parts, ({ memoryBytes }) => memoryBytes),
-    blockedSeconds: Math.max(...parts.map(({ blockedSeconds }) => blockedSeconds)),
+    blockedSeconds,
+    notBlockedOn: blockedSeconds > 0 ? findMembersWithoutBlock(byMember, lists).sort() : [],
   })
 }
 

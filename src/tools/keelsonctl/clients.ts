@@ -132,8 +132,9 @@ function describe(session: Session, client: ClientInfo, seconds: number): Record
           `${formatKeyOrValue(session, prefix) || '(no prefix)'} (${formatRate(requests, seconds)}/s)`,
       )
       .join(', ')
+  const except = client.notBlockedOn.length === 0 ? '' : `, but not on ${names(client.notBlockedOn)}: block it again`
   return {
-    blocked: client.blockedSeconds === 0 ? '' : `for another ${client.blockedSeconds} s`,
+    blocked: client.blockedSeconds === 0 ? '' : `for another ${client.blockedSeconds} s${except}`,
     writes: prefixes(client.writes),
     reads: prefixes(client.reads),
     addresses: names(client.addresses),
@@ -172,6 +173,7 @@ function clientJson(client: ClientInfo, seconds: number): Json {
     writes: trafficJson(client.writes),
     memory_bytes: client.memoryBytes,
     blocked_seconds: client.blockedSeconds,
+    ...(client.notBlockedOn.length > 0 && { not_blocked_on: client.notBlockedOn }),
   }
 }
 
