@@ -101,12 +101,14 @@ const passwd = command({
     session.rejectFormats('table')
     const name = singleArgument(args, 'user passwd command requires user name as its argument')
     const password = await readPassword(session, name, flags.interactive)
+    // The cluster would store no hash, and then accept no password at all.
+    if (password === '') throw badArguments('empty password')
     await callAndPrint(session, methods.userChangePassword, { name, password }, 'Password updated')
     await warnIfPasswordIsUnused(session, name, password)
   },
 })
 
-/** As in etcd, the change succeeds for a user who has `--no-password`, and sets nothing. Only a login reveals that. */
+/** On etcd and on release 0.8, the change succeeds for a user who has `--no-password`, and sets nothing. Only a login reveals that. */
 async function warnIfPasswordIsUnused(session: Session, name: string, password: string): Promise<void> {
   try {
     await session.call(methods.authenticate, { name, password })
