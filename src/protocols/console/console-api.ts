@@ -13,7 +13,7 @@ import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import { getLag } from '../../state/cluster/replica-status.ts'
 import { probeKeyRead, recheckIdentity } from '../api/calls/authorization.ts'
-import type { Freshness, RequiredPermission } from '../api/calls/member-port.ts'
+import { type Freshness, type RequiredPermission, toPromise } from '../api/calls/member-port.ts'
 import { type RecordedRoute, recordDenial, recordRoute } from '../api/calls/recorded.ts'
 import { failure } from '../api/calls/service.ts'
 import type { RevisionTimes } from '../api/explorer/revision-times.ts'
@@ -24,7 +24,15 @@ import { sendJson, sendMethodNotAllowed } from '../http/reply.ts'
 import { ClusterFeed } from './cluster-feed.ts'
 import { readStringFields } from './json-body.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
-import { pageTokenHeader, type ReplicaHashes, routes, type Session, type Timeline } from './messages.ts'
+import {
+  type Logins,
+  memberRemovedText,
+  pageTokenHeader,
+  type ReplicaHashes,
+  routes,
+  type Session,
+  type Timeline,
+} from './messages.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
 
@@ -33,6 +41,9 @@ export interface ApiOptions extends MemberPorts {
   readonly times: RevisionTimes
   readonly readOnly: boolean
   readonly memberName: string
+  /** True if the member identifies users by their client certificates. */
+  readonly acceptsCertificates: boolean
+  readonly isRemoved: () => boolean
   /** Aborted when the member stops serving clients. */
   readonly stopping: AbortSignal
 }
@@ -55,6 +66,9 @@ export class ConsoleApi {
     [`${routes.gateway}*`]: (response, route, session) => this.#forward(route, response, session),
     [routes.cluster]: (response) => this.#streamCluster(response),
     [routes.timeline]: (response) => this.#sendTimeline(response),
+    [routes.logins]: (response, route, session) =>
+      this.#record(route, response, {}, () => this.#sendLogins(response, session)),
+    [routes.quotaRejections]: (response, _, session) => this.#sendQuotaRejections(response, session),
     [routes.snapshot]: (response, route) => this.#record(route, response, {}, () => this.#sendSnapshot(response)),
     [routes.compareHashes]: (response, route) => this.#record(route, response, {}, () => this.#compareHashes(response)),
     [routes.moveLeader]: (response, route) =>
@@ -85,7 +99,10 @@ export class ConsoleApi {
     for (const name of ['authorization', 'grpc-metadata-authorization', 'grpc-metadata-token'])
       delete request.headers[name]
     const session = this.#sessions.find(request)
-    if (route === routes.session) return this.#sendSession(response, session)
+    if (route === routes.session)
+      return request.url?.endsWith('?peek')
+        ? this.#peekSession(response, session)
+        : this.#sendSession(response, session)
     if (route === routes.login) return this.#changeSession(response, session, await this.#logIn(response))
     if (route === routes.logout) return this.#changeSession(response, session, undefined)
     if (session !== undefined) this.#closeWithSession(response, session)
@@ -152,7 +169,12 @@ export class ConsoleApi {
     const { host } = this.#options
     const token = await this.#record(routes.login, response, { name }, () =>
       host.auth.authenticate(name, password, call),
-    )
+    ).catch((error: unknown) => {
+      // etcd gives some rejected logins the code Unknown, which HTTP would report as a fault of the server.
+      throw error instanceof RequestError && error.code === Code.Unknown
+        ? failure(Code.InvalidArgument, error.message)
+        : error
+    })
     return this.#sessions.begin(name, token, host.auth.findIdentity(name))
   }
 
@@ -163,15 +185,26 @@ export class ConsoleApi {
   }
 
   async #sendSession(response: ServerResponse, found: UserSession | undefined): Promise<void> {
-    const { host, readOnly, memberName } = this.#options
+    const { host } = this.#options
     const isValid = host.auth.enabled && !loginReasons.has(await this.#checkPermission(response, found, probeKeyRead))
     if (!isValid) this.#sessions.end(found)
     const session = isValid ? found : undefined
+    this.#describeSession(response, session, (await this.#checkPermission(response, session, 'admin')) === undefined)
+  }
+
+  #peekSession(response: ServerResponse, found: UserSession | undefined): void {
+    const { auth } = this.#options.host
+    const session = auth.enabled ? found : undefined
+    this.#describeSession(response, session, auth.recheck(session?.identity, ['admin']) === undefined)
+  }
+
+  #describeSession(response: ServerResponse, session: UserSession | undefined, admin: boolean): void {
+    const { host, readOnly, memberName } = this.#options
     const result: Session = {
       pageToken: this.#sessions.pageToken(session),
       authEnabled: host.auth.enabled,
       ...(session && { user: session.user }),
-      admin: (await this.#checkPermission(response, session, 'admin')) === undefined,
+      admin,
       readOnly,
       memberId: hexId(host.memberId),
       memberName,
@@ -196,13 +229,40 @@ export class ConsoleApi {
     response.setHeader('content-type', 'application/json')
     await this.#requireUser(routes.cluster, response)
     while (!response.closed) {
+      this.#checkMembership()
       if (this.#options.stopping.aborted) throw new RequestError('Stopped')
       const result = response.writableNeedDrain ? undefined : await this.#feed.next(sentMs)
+      this.#checkMembership()
       // The permission check also extends the TTL of a simple (non-JWT) token while the page is open.
       await this.#requireUser(routes.cluster, response, 'local')
       if (result !== undefined) response.write(`${JSON.stringify({ result })}\n`)
       await sleep(this.#options.clock, updateMs, this.#options.stopping)
     }
+  }
+
+  /** The other members reject a removed member's calls, so its polls would show all of them as unreachable. */
+  #checkMembership(): void {
+    if (this.#options.isRemoved()) throw failure(Code.FailedPrecondition, memberRemovedText)
+  }
+
+  async #sendLogins(response: ServerResponse, session: UserSession | undefined): Promise<void> {
+    const { host, acceptsCertificates } = this.#options
+    await this.#require(response, 'admin')
+    const call = new HttpCallContext(response.req, response, session?.token)
+    await toPromise((finish) => host.linearizeWithWriteErrors(call, finish))
+    const users = host.auth.users(call).map((name) => {
+      const { passwordHash, isAdmin = false } = host.auth.findIdentity(name) ?? {}
+      return { name, hasPassword: Boolean(passwordHash?.length), isAdmin }
+    })
+    const result: Logins = { users, acceptsCertificates }
+    sendJson(response, 200, JSON.stringify(result))
+  }
+
+  async #sendQuotaRejections(response: ServerResponse, session: UserSession | undefined): Promise<void> {
+    await this.#requireUser(routes.quotaRejections, response)
+    const readable = this.#options.host.quotas.list('', new HttpCallContext(response.req, response, session?.token))
+    const result = await this.#feed.findQuotaRejections(new Set(readable.map(({ prefix }) => prefix)))
+    sendJson(response, 200, JSON.stringify(result))
   }
 
   async #sendTimeline(response: ServerResponse): Promise<void> {

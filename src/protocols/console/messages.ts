@@ -10,7 +10,7 @@
 export const pageTokenHeader = 'x-keelson-console'
 
 export const routes = {
-  /** GET: `Session`. */
+  /** GET: `Session`. With the query `?peek`, the session's token is not used, so an idle session still expires. */
   session: 'api/session',
   /** POST `{ name, password }`: `Session`, with a new page token. */
   login: 'api/login',
@@ -20,6 +20,10 @@ export const routes = {
   cluster: 'api/cluster',
   /** POST: `Timeline`. */
   timeline: 'api/timeline',
+  /** POST: `Logins`. */
+  logins: 'api/logins',
+  /** POST: `QuotaRejections`. */
+  quotaRejections: 'api/quota-rejections',
   /** POST `{ memberId }`: `{}`. Unlike etcd's RPCs, this route and `defragment` can be sent to any member. */
   moveLeader: 'api/move-leader',
   defragment: 'api/defragment',
@@ -77,7 +81,26 @@ export interface Session {
   readonly maxTxnOps: number
 }
 
+/** How each user can log in, which etcd's API does not reveal. */
+export interface Logins {
+  readonly users: readonly { readonly name: string; readonly hasPassword: boolean; readonly isAdmin: boolean }[]
+  /** True if this member identifies users by their client certificates. */
+  readonly acceptsCertificates: boolean
+}
+
+// --- quotas ---
+
+export interface QuotaRejections {
+  /** Each member's latest rejection under each quota in the last minute, newest first. `limit` is bytes, keys or rate. */
+  readonly rejections: readonly { readonly prefix: Base64; readonly limit: string; readonly agoMs: number }[]
+  /** The members that did not respond, or that run 0.8, which does not report rejections. */
+  readonly silentMembers: readonly string[]
+}
+
 // --- cluster ---
+
+/** The start of the error that ends the cluster stream of a member that is no longer part of its cluster. */
+export const memberRemovedText = 'keelson: this member has been removed from the cluster'
 
 export const sampleMs = 5_000
 

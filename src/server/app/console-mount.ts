@@ -104,6 +104,8 @@ export class ConsoleMount {
           clock: realClock,
           readOnly: config.console === 'read-only',
           memberName: config.name,
+          acceptsCertificates: config.clientTls.clientCertAuth && hasClientTls(config),
+          isRemoved: () => host.running?.cluster.isRemoved === true,
           exposure: describeExposure(config),
           stopping: this.#stopping.signal,
         }),
@@ -160,11 +162,14 @@ export function isConsoleEnabled(config: Config, port: ConsolePort): boolean {
   )
 }
 
+function hasClientTls(config: Config): boolean {
+  return clientUrls(config).some(({ scheme }) => isSecureScheme(scheme))
+}
+
 function describeExposure(config: Config): Exposure {
-  const hasTls = clientUrls(config).some(({ scheme }) => isSecureScheme(scheme))
   const withTls = requiresClientCertificate(config.clientTls) ? 'certificate' : 'tls'
   return {
-    clients: hasTls ? withTls : 'nothing',
+    clients: hasClientTls(config) ? withTls : 'nothing',
     ownHosts: new Set(config.advertiseClientUrls.map(({ host }) => host)),
     hostWhitelist: new Set(config.hostWhitelist),
   }

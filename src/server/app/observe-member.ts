@@ -13,6 +13,7 @@ export function inspectMember({ member, peers }: Host): MemberInspection {
     followers: observeFollowers(member, peers),
     memoryLimitBytes: member.background.memory.budget.limits.processBytes,
     applyBacklog: member.consensus.applyBacklog,
+    quotaRejections: member.quotas.recentRejections(),
   }
 }
 

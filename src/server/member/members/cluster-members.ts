@@ -44,6 +44,7 @@ export class ClusterMembers implements ClusterPort {
   readonly #changer: MemberChanger
   readonly #parts: ClusterParts
   readonly #auth: Access
+  #isRemovedByOthers = false
 
   constructor(parts: ClusterParts, auth: Access, leadership: Leadership) {
     const { config, clock, machine, consensus } = parts
@@ -150,6 +151,12 @@ export class ClusterMembers implements ClusterPort {
 
   /** Called when a peer reports that this member was removed. The removal may never reach this member's log. */
   onRemovedByOthers(): void {
+    this.#isRemovedByOthers = true
     this.changes.onRemoved(this.#parts.memberId)
+  }
+
+  /** True once this member knows of its own removal, from its log or from a peer. */
+  get isRemoved(): boolean {
+    return this.#isRemovedByOthers || this.#parts.machine.membership.isRemoved(this.#parts.memberId)
   }
 }

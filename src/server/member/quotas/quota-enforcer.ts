@@ -11,14 +11,26 @@ import { WriteRateLimiter } from './write-rate-limiter.ts'
 /** The writes that this member has rejected under one quota, by the limit that they exceeded. */
 export type Rejections = Record<Excess['resource'] | 'rate', number>
 
+/** The latest write that a quota has rejected on this member. */
+export interface RecentRejection {
+  readonly prefix: string
+  readonly limit: keyof Rejections
+  readonly agoMs: number
+}
+
+const recentMs = 60_000
+
 /** Applies the write rates of prefix quotas, and builds and counts the errors of rejected writes. */
 export class QuotaEnforcer {
   readonly rates: WriteRateLimiter
   readonly #machine: StateMachine
+  readonly #clock: Clock
   readonly #rejections = new Map<string, Rejections>()
+  readonly #latest = new Map<string, { readonly limit: keyof Rejections; readonly atMs: number }>()
 
   constructor(machine: StateMachine, clock: Clock) {
     this.#machine = machine
+    this.#clock = clock
     this.rates = new WriteRateLimiter({
       usage: machine.store.state.usage,
       nowMs: () => clock.monotonicMs(),
@@ -29,6 +41,14 @@ export class QuotaEnforcer {
 
   rejectionsOf(prefix: string): Readonly<Rejections> | undefined {
     return this.#rejections.get(prefix)
+  }
+
+  /** Covers the last minute, but not the time before a quota was last set. */
+  recentRejections(): RecentRejection[] {
+    const nowMs = this.#clock.monotonicMs()
+    return [...this.#latest]
+      .map(([prefix, { limit, atMs }]) => ({ prefix, limit, agoMs: nowMs - atMs }))
+      .filter(({ agoMs }) => agoMs < recentMs)
   }
 
   /**
@@ -68,12 +88,15 @@ export class QuotaEnforcer {
   onChanged(prefix: string): void {
     const limits = this.#machine.quotas.limitsOf(prefix)
     this.rates.setRate(prefix, limits?.writeBytesPerSecond ?? 0)
+    this.#latest.delete(prefix)
     if (limits === undefined) this.#rejections.delete(prefix)
     else if (!this.#rejections.has(prefix)) this.#rejections.set(prefix, { bytes: 0, keys: 0, rate: 0 })
   }
 
   #countRejection(prefix: string, limit: keyof Rejections): void {
     const rejections = this.#rejections.get(prefix)
-    if (rejections !== undefined) rejections[limit]++
+    if (rejections === undefined) return
+    rejections[limit]++
+    this.#latest.set(prefix, { limit, atMs: this.#clock.monotonicMs() })
   }
 }
