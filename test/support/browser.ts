@@ -45,10 +45,11 @@ export class Tab implements AsyncDisposable {
     page.setDefaultTimeout(timeoutMs)
     page.on('pageerror', (error) => this.faults.push(String(error.stack)))
     page.on('console', (message) => /Content.Security.Policy/.test(message.text()) && this.faults.push(message.text()))
-    page.on(
-      'request',
-      (request) => new URL(request.url()).origin !== `http://${this.endpoint}` && this.faults.push(request.url()),
-    )
+    page.on('request', (request) => {
+      // After a change of `endpoint`, the open page polls its own member until the tab navigates.
+      const allowed = [`http://${this.endpoint}`, page.url()].map((url) => new URL(url).origin)
+      if (!allowed.includes(new URL(request.url()).origin)) this.faults.push(request.url())
+    })
   }
 
   static async open(endpoint: string): Promise<Tab> {

@@ -74,7 +74,7 @@ export const accessSteps: Steps = {
         screen,
       )
     })
-    assert.equal(await tab.page.locator('main button').count(), 0)
+    assert.equal(await tab.page.locator('main .button').count(), 0)
     await tab.go('keys//shop/motd')
     await tab.click('Edit')
     await tab.submit('Save')
@@ -87,8 +87,9 @@ export const accessSteps: Steps = {
     await tab.finish('Log in', { User: 'root', Password: 'secret' })
     await tab.click('Edit')
     await tab.loaded()
+    await tab.dialog.locator('textarea').fill('Closed today')
     await tab.page.context().clearCookies()
-    await tab.submit('Save', { Value: 'Closed today' })
+    await tab.page.getByRole('dialog', { name: 'Log in' }).waitFor()
     await tab.submit('Log in', { User: 'root', Password: 'secret' })
     await tab.finish('Save')
     await tab.sees('Closed today')
@@ -150,7 +151,7 @@ export const accessSteps: Steps = {
     for (const [address, text] of Object.entries({ operate: 'm2', users: 'root', 'leases/': '/edit/a' })) {
       await tab.go(address)
       await tab.row(text).waitFor()
-      assert.equal(await tab.page.locator('main button').count(), 0)
+      assert.equal(await tab.page.locator('main .button').count(), 0)
     }
     await tab.go('keys//shop/motd')
     await tab.sees('Closed today')

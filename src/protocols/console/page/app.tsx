@@ -2,17 +2,27 @@
 import { render } from 'preact'
 import { Frame } from './frame/frame.tsx'
 import { Login } from './frame/login.tsx'
+import { RemovedMember } from './frame/removed.tsx'
+import { SessionUpdates } from './frame/session-updates.tsx'
 import { restoreTheme } from './frame/theme.ts'
+import { removalStore } from './server/cluster.ts'
 import { loadSession, mustLogIn, session, sessionStore } from './server/requests.ts'
 import { Overlays } from './ui/dialog.tsx'
 import { Failure } from './ui/parts.tsx'
 import { useStore } from './ui/store.ts'
 
-function App() {
+function Content() {
   useStore(sessionStore)
+  const removal = useStore(removalStore)
+  if (removal?.memberId === session().memberId) return <RemovedMember others={removal.others} />
+  return mustLogIn(session()) ? <Login /> : <Frame key={session().user} />
+}
+
+function App() {
   return (
     <>
-      {mustLogIn(session()) ? <Login /> : <Frame key={session().user} />}
+      <Content />
+      <SessionUpdates />
       <Overlays />
     </>
   )

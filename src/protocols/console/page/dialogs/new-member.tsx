@@ -1,15 +1,24 @@
 /** Dialogs for adding and replacing a member. The console cannot start a process, so it shows the command that does. */
 
-import { useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import { encodeText, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate } from '../../messages.ts'
 import { buildAddCommand, buildJoinCommand, type NewMember } from '../formats/join-command.ts'
 import { memberName } from '../server/cluster.ts'
+import {
+  addReplacement,
+  forgetReplacement,
+  hasJoined,
+  type Replacement,
+  replacementStore,
+} from '../server/replacements.ts'
 import { session } from '../server/requests.ts'
+import { DialogButton } from '../ui/action.tsx'
 import { CopyButton } from '../ui/clipboard.tsx'
 import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Field } from '../ui/form.tsx'
-import { Notice } from '../ui/parts.tsx'
+import { Button, Notice } from '../ui/parts.tsx'
+import { useStore } from '../ui/store.ts'
 import { removeMember } from './operations.tsx'
 
 const kubernetesNote = 'If the Keelson controller manages this cluster on Kubernetes, it starts members itself'
@@ -20,8 +29,8 @@ function unescapeText(text: string): string {
 }
 
 /** A new member joins the region of the member that it contacts, so only members of one region are listed. */
-function findJoinUrls({ members, regions }: ClusterUpdate, replaced: ClusterMember | undefined): string[] {
-  const region = regions.find(({ memberIds }) => replaced && memberIds.includes(replaced.id)) ?? regions[0]
+function findJoinUrls({ members, regions }: ClusterUpdate, replaced: Replacement | undefined): string[] {
+  const region = regions.find(({ name }) => name === replaced?.region) ?? regions[0]
   return members
     .filter(({ id, status }) => status !== undefined && id !== replaced?.id && (region?.memberIds.includes(id) ?? true))
     .flatMap(({ peerUrls }) => peerUrls.slice(0, 1).map(unescapeText))
@@ -42,14 +51,16 @@ function AddStep({ command }: { command: string }) {
   )
 }
 
-/** @param replaced a member that has just been removed, whose name and URLs are the defaults */
-export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; replaced?: ClusterMember }) {
+/** @param replaced a member that has been removed, whose name and URLs are the defaults */
+export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; replaced?: Replacement }) {
+  // A machine may still have the directory of an earlier member. A cluster never uses a member's ID twice.
+  const suffix = useMemo(() => (replaced?.id ?? Date.now().toString(16)).slice(-8), [])
   const scheme = (urls: readonly string[] = []) => (urls[0]?.startsWith('https:') ? 'https' : 'http')
   const running = cluster.members.find(({ status }) => status)
   const initial: NewMember = {
     // A member that never started is listed under its peer URL.
     name: replaced?.clientUrls.length ? replaced.name : 'NAME',
-    dataDir: 'new-member.etcd',
+    dataDir: `member-${suffix}.etcd`,
     peerUrls: replaced?.peerUrls.join() || `${scheme(running?.peerUrls)}://HOST:2380`,
     clientUrls: replaced?.clientUrls.join() || `${scheme(running?.clientUrls)}://HOST:2379`,
   }
@@ -61,15 +72,22 @@ export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; repla
   const typed = { ...member, name: unescapeText(member.name), dataDir: unescapeText(member.dataDir) }
   const command = buildJoinCommand(typed, findJoinUrls(cluster, replaced))
   return (
-    <Dialog wide title={replaced ? `Start the replacement of ${memberName(replaced)}` : 'Add a member'}>
+    <Dialog wide title={replaced ? `Start the replacement of ${replaced.name}` : 'Add a member'}>
       <div class="stack">
-        {replaced && <Notice tone="good">Removed {memberName(replaced)}.</Notice>}
+        {replaced && (
+          <Notice tone="good">
+            Removed {replaced.name}. Until its replacement joins, the Cluster screen can show this command again.
+          </Notice>
+        )}
         <div class="toolbar" onInput={onInput}>
           <Field label="Name" name="name" initial={initial.name} />
           <Field label="Empty data directory" name="dataDir" initial={initial.dataDir} />
           <Field label="Peer URLs" name="peerUrls" initial={initial.peerUrls} />
           <Field label="Client URLs" name="clientUrls" initial={initial.clientUrls} />
         </div>
+        {cluster.members.some(({ id, name }) => name === member.name && id !== replaced?.id) && (
+          <Notice tone="warn">The cluster has a member with this name. Choose another name.</Notice>
+        )}
         {session().authEnabled && <AddStep command={buildAddCommand(typed)} />}
         <p>
           Run this command on the new member's machine. Add the other flags that the members use, such as those for TLS
@@ -88,7 +106,10 @@ export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; repla
 
 export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: ClusterMember }) {
   const name = memberName(member)
-  const work = () => removeMember(member).then(() => <AddMember cluster={cluster} replaced={member} />)
+  const work = async () => {
+    await removeMember(member)
+    return <AddMember cluster={cluster} replaced={addReplacement(cluster, member)} />
+  }
   return (
     <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} work={work}>
       <p>If the member still has its data, start it again instead: it catches up by itself.</p>
@@ -98,4 +119,26 @@ export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: C
       </p>
     </FormDialog>
   )
+}
+
+/** Offers the command of each unfinished replacement again. */
+export function PendingReplacements({ cluster }: { cluster: ClusterUpdate }) {
+  const own = useStore(replacementStore).filter(({ clusterId }) => clusterId === cluster.clusterId)
+  useEffect(() => {
+    for (const replacement of own) if (hasJoined(replacement, cluster)) forgetReplacement(replacement)
+  })
+  const toNotice = (replacement: Replacement) => (
+    <Notice key={replacement.id} tone="warn">
+      <p>{replacement.name} was removed, and its replacement has not joined yet.</p>
+      <div class="row">
+        <DialogButton admin opens={<AddMember cluster={cluster} replaced={replacement} />}>
+          Show the command
+        </DialogButton>
+        <Button kind="quiet" onClick={() => forgetReplacement(replacement)}>
+          Dismiss
+        </Button>
+      </div>
+    </Notice>
+  )
+  return <>{own.map(toNotice)}</>
 }

@@ -1,4 +1,5 @@
 /** Dialogs for cluster operations, each explaining its consequences. */
+import { errorTable } from '../../../../base/errors.ts'
 import {
   type ClusterMember,
   type ClusterReplica,
@@ -6,8 +7,10 @@ import {
   type Int64,
   type ReplicaHashes,
   routes,
+  type Timeline,
 } from '../../messages.ts'
-import { memberName } from '../server/cluster.ts'
+import { writeAndConfirm, writeRepeatable } from '../server/admin-write.ts'
+import { markServingMemberRemoved, memberName } from '../server/cluster.ts'
 import { etcd } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
@@ -18,9 +21,15 @@ function toDecimalId(hexId: string): Int64 {
   return BigInt(`0x${hexId}`).toString()
 }
 
+async function findMember(id: Int64): Promise<{ readonly isLearner?: boolean } | undefined> {
+  const { members } = await etcd<{ members: { ID: Int64; isLearner?: boolean }[] }>('cluster/member/list')
+  return members.find(({ ID }) => ID === id)
+}
+
 export function MoveLeader(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => call(routes.moveLeader, { memberId: member.id }).then(() => `${name} is now the leader.`)
+  const work = () =>
+    writeRepeatable(call(routes.moveLeader, { memberId: member.id })).then(() => `${name} is now the leader.`)
   return (
     <FormDialog title={`Make ${name} the leader`} action="Transfer leadership" work={work}>
       <p>Writes pause briefly during the leadership transfer.</p>
@@ -30,7 +39,9 @@ export function MoveLeader(member: ClusterMember) {
 
 export function Promote(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => etcd('cluster/member/promote', { ID: toDecimalId(member.id) }).then(() => `Promoted ${name}.`)
+  const ID = toDecimalId(member.id)
+  const isVoter = () => findMember(ID).then((found) => found !== undefined && !found.isLearner)
+  const work = () => writeAndConfirm('cluster/member/promote', { ID }, isVoter).then(() => `Promoted ${name}.`)
   return (
     <FormDialog title={`Promote ${name}`} action="Promote" work={work}>
       <p>The learner becomes a voter and counts towards the quorum. It must have caught up with the leader.</p>
@@ -40,7 +51,8 @@ export function Promote(member: ClusterMember) {
 
 export function Defragment(member: ClusterMember) {
   const name = memberName(member)
-  const work = () => call(routes.defragment, { memberId: member.id }).then(() => `Defragmented ${name}.`)
+  const work = () =>
+    writeRepeatable(call(routes.defragment, { memberId: member.id })).then(() => `Defragmented ${name}.`)
   return (
     <FormDialog title={`Defragment ${name}`} action="Defragment" work={work}>
       <p>The member rewrites its files to release free space. This increases its disk load until it finishes.</p>
@@ -48,8 +60,10 @@ export function Defragment(member: ClusterMember) {
   )
 }
 
-export function removeMember({ id }: ClusterMember): Promise<unknown> {
-  return etcd('cluster/member/remove', { ID: toDecimalId(id) })
+export async function removeMember({ id }: ClusterMember): Promise<void> {
+  const ID = toDecimalId(id)
+  await writeAndConfirm('cluster/member/remove', { ID }, async () => (await findMember(ID)) === undefined)
+  if (id === session().memberId) markServingMemberRemoved()
 }
 
 export function Remove(member: ClusterMember) {
@@ -65,7 +79,7 @@ export function Remove(member: ClusterMember) {
 
 export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
   const request = { action: 'DEACTIVATE', memberID: toDecimalId(memberId), alarm }
-  const work = () => etcd('maintenance/alarm', request).then(() => `Disarmed ${alarm}.`)
+  const work = () => writeRepeatable(etcd('maintenance/alarm', request)).then(() => `Disarmed ${alarm}.`)
   return (
     <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} work={work}>
       <p>
@@ -96,7 +110,11 @@ export function CompareHashes({ role }: ClusterReplica) {
 
 export function Compact({ revision }: { revision: number }) {
   const work = async (fields: FormValues) => {
-    await etcd('kv/compaction', { revision: fields('revision') })
+    const isCompacted = async () => (await call<Timeline>(routes.timeline)).oldestRevision >= Number(fields('revision'))
+    await writeAndConfirm('kv/compaction', { revision: fields('revision') }, isCompacted).catch((cause: Error) => {
+      if (cause.message !== errorTable.Compacted.text) throw cause
+      throw new Error(`The history before revision ${fields('revision')} is compacted already.`, { cause })
+    })
     return `Compacted up to revision ${fields('revision')}.`
   }
   return (

@@ -1,21 +1,16 @@
 /** Dialogs for changing users, roles and permissions. */
 import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import { escapeName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
-import type { Base64 } from '../../messages.ts'
+import { writeAndConfirm, writeRepeatable } from '../server/admin-write.ts'
 import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'
-import { loadSession } from '../server/requests.ts'
+import { listPermissions, listRoles, listRolesOf, loadLogins, type Permission } from '../server/users.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
 import { KeyText } from '../ui/parts.tsx'
+import { keepRootLogin } from './authentication.tsx'
 import { SelectionText } from './selection.tsx'
 
 const accesses = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const
-
-export interface Permission {
-  readonly permType?: keyof typeof accesses
-  readonly key?: Base64
-  readonly range_end?: Base64
-}
 
 export function PermissionText({ permission }: { permission: Permission }) {
   const [from, end] = [decodeBase64(permission.key), decodeBase64(permission.range_end)]
@@ -34,9 +29,12 @@ export function PermissionText({ permission }: { permission: Permission }) {
   )
 }
 
-/** Creates a dialog action that makes one call to the Auth service. */
-function change(path: string, request: (fields: FormValues) => object, done: string) {
-  return (fields: FormValues) => etcd(`auth/${path}`, request(fields)).then(() => done)
+async function hasUser(name: string): Promise<boolean> {
+  return (await loadLogins()).users.some((user) => user.name === name)
+}
+
+async function hasRole(role: string): Promise<boolean> {
+  return (await listRoles()).includes(role)
 }
 
 function PasswordFields({ required }: { required: boolean }) {
@@ -54,21 +52,28 @@ function passwordOf(fields: FormValues): string {
 }
 
 export function AddUser() {
-  const request = (fields: FormValues) => {
-    const password = passwordOf(fields)
-    return { name: fields('name'), password, options: { no_password: password === '' } }
+  const work = async (fields: FormValues) => {
+    const [name, password] = [fields('name'), passwordOf(fields)]
+    const request = { name, password, options: { no_password: password === '' } }
+    await writeAndConfirm('auth/user/add', request, () => hasUser(name))
+    return password === '' ? 'Added the user, without a password.' : 'Added the user.'
   }
   return (
-    <FormDialog title="New user" action="Add" work={change('user/add', request, 'Added the user.')}>
+    <FormDialog title="New user" action="Add" work={work}>
       <Field label="Name" name="name" required />
       <PasswordFields required={false} />
-      <p class="muted">A user without a password can only authenticate with a client certificate.</p>
+      <p class="muted">
+        A user without a password can only authenticate with a client certificate, and cannot get a password later.
+      </p>
     </FormDialog>
   )
 }
 
 export function ChangePassword({ name }: { name: string }) {
-  const work = change('user/changepw', (fields) => ({ name, password: passwordOf(fields) }), 'Changed the password.')
+  const work = async (fields: FormValues) => {
+    await writeRepeatable(etcd('auth/user/changepw', { name, password: passwordOf(fields) }))
+    return 'Changed the password.'
+  }
   return (
     <FormDialog title={`New password for ${escapeName(name)}`} action="Change" work={work}>
       <PasswordFields required />
@@ -77,20 +82,24 @@ export function ChangePassword({ name }: { name: string }) {
 }
 
 export function DeleteUser({ name }: { name: string }) {
+  const work = async () => {
+    await keepRootLogin(name)
+    await writeAndConfirm('auth/user/delete', { name }, async () => !(await hasUser(name)))
+    return 'Deleted the user.'
+  }
   return (
-    <FormDialog
-      title="Delete the user"
-      action="Delete"
-      confirm={escapeName(name)}
-      work={change('user/delete', () => ({ name }), 'Deleted the user.')}
-    >
+    <FormDialog title="Delete the user" action="Delete" confirm={escapeName(name)} work={work}>
       <p>Clients that authenticate as this user lose access immediately.</p>
     </FormDialog>
   )
 }
 
 export function GrantRole({ user, roles }: { user: string; roles: readonly string[] }) {
-  const work = change('user/grant', (fields) => ({ user, role: fields('role') }), 'Granted the role.')
+  const work = async (fields: FormValues) => {
+    const role = fields('role')
+    await writeAndConfirm('auth/user/grant', { user, role }, async () => (await listRolesOf(user)).includes(role))
+    return 'Granted the role.'
+  }
   return (
     <FormDialog title={`Grant a role to ${escapeName(user)}`} action="Grant" work={work}>
       <Select label="Role" name="role" options={Object.fromEntries(roles.map((role) => [role, escapeName(role)]))} />
@@ -99,7 +108,11 @@ export function GrantRole({ user, roles }: { user: string; roles: readonly strin
 }
 
 export function RevokeRole({ name, role }: { name: string; role: string }) {
-  const work = change('user/revoke', () => ({ name, role }), 'Revoked the role.')
+  const work = async () => {
+    if (role === 'root') await keepRootLogin(name)
+    await writeAndConfirm('auth/user/revoke', { name, role }, async () => !(await listRolesOf(name)).includes(role))
+    return 'Revoked the role.'
+  }
   return (
     <FormDialog
       title={`Revoke a role from ${escapeName(name)}`}
@@ -111,41 +124,39 @@ export function RevokeRole({ name, role }: { name: string; role: string }) {
 }
 
 export function AddRole() {
+  const work = async (fields: FormValues) => {
+    const name = fields('name')
+    await writeAndConfirm('auth/role/add', { name }, () => hasRole(name))
+    return 'Added the role.'
+  }
   return (
-    <FormDialog
-      title="New role"
-      action="Add"
-      work={change('role/add', (fields) => ({ name: fields('name') }), 'Added the role.')}
-    >
+    <FormDialog title="New role" action="Add" work={work}>
       <Field label="Name" name="name" required />
     </FormDialog>
   )
 }
 
 export function DeleteRole({ role }: { role: string }) {
+  const work = async () => {
+    await writeAndConfirm('auth/role/delete', { role }, async () => !(await hasRole(role)))
+    return 'Deleted the role.'
+  }
   return (
-    <FormDialog
-      title="Delete the role"
-      action="Delete"
-      confirm={escapeName(role)}
-      work={change('role/delete', () => ({ role }), 'Deleted the role.')}
-    >
+    <FormDialog title="Delete the role" action="Delete" confirm={escapeName(role)} work={work}>
       <p>Every user who has this role loses its permissions.</p>
     </FormDialog>
   )
 }
 
 export function GrantPermission({ role }: { role: string }) {
-  const request = (fields: FormValues) => {
+  const work = async (fields: FormValues) => {
     const keys = toKeyRange({ key: parseEscaped(fields('key')), prefix: fields('prefix') !== '' })
-    return { name: role, perm: { permType: fields('access'), ...keys } }
+    if (keys.key === '') throw new Error('Enter a key. For all keys, select “As a prefix”.')
+    await writeRepeatable(etcd('auth/role/grant', { name: role, perm: { permType: fields('access'), ...keys } }))
+    return 'Granted the permission.'
   }
   return (
-    <FormDialog
-      title={`Grant a permission to ${escapeName(role)}`}
-      action="Grant"
-      work={change('role/grant', request, 'Granted the permission.')}
-    >
+    <FormDialog title={`Grant a permission to ${escapeName(role)}`} action="Grant" work={work}>
       <Select label="Access" name="access" options={accesses} />
       <Field label="Key" name="key" placeholder="all keys" />
       <Checkbox name="prefix" initial>
@@ -157,28 +168,13 @@ export function GrantPermission({ role }: { role: string }) {
 
 export function RevokePermission({ role, permission }: { role: string; permission: Permission }) {
   const { key, range_end } = permission
-  const work = change('role/revoke', () => ({ role, key, range_end }), 'Revoked the permission.')
+  const isRevoked = async () =>
+    !(await listPermissions(role)).some((held) => held.key === key && held.range_end === range_end)
+  const work = () =>
+    writeAndConfirm('auth/role/revoke', { role, key, range_end }, isRevoked).then(() => 'Revoked the permission.')
   return (
     <FormDialog title="Revoke the permission" action="Revoke" confirm={escapeName(role)} work={work}>
       <PermissionText permission={permission} />
-    </FormDialog>
-  )
-}
-
-export function SwitchAuthentication({ verb }: { verb: 'enable' | 'disable' }) {
-  const work = async () => {
-    await etcd(`auth/${verb}`)
-    await loadSession()
-    return `Authentication is ${verb}d.`
-  }
-  const action = verb === 'enable' ? 'Enable' : 'Disable'
-  return (
-    <FormDialog title={`${action} authentication`} action={action} confirm={verb} work={work}>
-      <p>
-        {verb === 'enable'
-          ? 'Unauthenticated clients will be rejected. A user named root with the role root must exist.'
-          : 'Anybody who can connect to the cluster can then read and change everything.'}
-      </p>
     </FormDialog>
   )
 }

@@ -2,6 +2,7 @@ import { LogOut } from 'lucide-preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { routes } from '../../messages.ts'
+import { describeLoginError } from '../formats/remedies.ts'
 import { call, session, sessionStore } from '../server/requests.ts'
 import { Field, useSubmit } from '../ui/form.tsx'
 import { Failure } from '../ui/parts.tsx'
@@ -23,7 +24,7 @@ export function Login() {
         <p class="muted">Log in to {escapeName(session().memberName)} as a user of the cluster.</p>
         <Field label="User" name="name" autocomplete="username" required />
         <Field label="Password" name="password" type="password" autocomplete="current-password" />
-        <Failure error={error} />
+        <Failure error={error && new Error(describeLoginError(error.message))} />
         <button type="submit" class="button primary" disabled={busy}>
           Log in
         </button>

@@ -1,7 +1,7 @@
 /** The clients of the whole cluster, the heaviest first. The URL may select one client by its ID. */
 import { ShieldOff } from 'lucide-preact'
 import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../operations/key-files/bytes.ts'
-import { Disconnect, Unblock } from '../dialogs/clients.tsx'
+import { Block, Disconnect, Unblock } from '../dialogs/clients.tsx'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatQuantity, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'
 import { type ClientInfo, type ClientList, listClients, type Traffic } from '../server/clients.ts'
@@ -18,12 +18,37 @@ const clientsListed = 100
 /** The most that a member returns. */
 const clientsSearched = 1000
 
-function Identity({ id, addresses = [], certificate_names = [], user_agents = [], blocked_seconds }: ClientInfo) {
+function BlockState({ blocked_seconds: seconds, not_blocked_on: open = [] }: ClientInfo) {
+  if (seconds === undefined) return null
+  if (open.length === 0) return <Badge tone="bad">blocked for {formatSeconds(seconds)}</Badge>
+  return (
+    <>
+      <Badge tone="warn">partly blocked</Badge>
+      <small>Not blocked on {escapeName(open.join(', '))}. A member that restarts or joins has no blocks.</small>
+    </>
+  )
+}
+
+function ClientActions({ id, blocked_seconds }: ClientInfo) {
+  const isBlocked = blocked_seconds !== undefined
+  return (
+    <>
+      <DialogButton admin kind="danger" opens={<Block id={id} />}>
+        {isBlocked ? 'Block again' : 'Block'}
+      </DialogButton>
+      <DialogButton admin opens={isBlocked ? <Unblock id={id} /> : <Disconnect id={id} />}>
+        {isBlocked ? 'Unblock' : 'Disconnect'}
+      </DialogButton>
+    </>
+  )
+}
+
+function Identity(client: ClientInfo) {
+  const { id, addresses = [], certificate_names = [], user_agents = [] } = client
   const lines = [addresses, certificate_names.map((name) => `certificate ${name}`), user_agents]
   return (
     <div>
-      <b>{escapeName(id)}</b>{' '}
-      {blocked_seconds !== undefined && <Badge tone="bad">blocked for {formatSeconds(blocked_seconds)}</Badge>}
+      <b>{escapeName(id)}</b> <BlockState {...client} />
       {lines.map((line, i) => line.length > 0 && <ClientDetail key={i} text={line.join(', ')} />)}
     </div>
   )
@@ -93,16 +118,7 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
               <small>{formatSize(int64ToNumber(memory_bytes))} of memory</small>
             </div>
           ),
-          Actions: ({ id, blocked_seconds }) =>
-            blocked_seconds === undefined ? (
-              <DialogButton admin kind="danger" opens={<Disconnect id={id} />}>
-                Disconnect
-              </DialogButton>
-            ) : (
-              <DialogButton admin opens={<Unblock id={id} />}>
-                Unblock
-              </DialogButton>
-            ),
+          Actions: (client) => <ClientActions {...client} />,
         }}
       />
       {more && path === '' && <p class="more muted">Only the {clientsListed} heaviest are shown.</p>}

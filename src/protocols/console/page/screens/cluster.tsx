@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
+import { PendingReplacements } from '../dialogs/new-member.tsx'
 import { describeRole, findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatClock, formatCount, formatSeconds, formatSize } from '../formats/units.ts'
@@ -86,9 +87,10 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
         ...(regions.length > 0 && { Region: regionOf }),
         ...(members.some(({ status }) => status?.fastPath) && { 'Fast path': statusCell(fastPathOf) }),
         Lag: formatLag,
-        Database: statusCell(({ dbSize, dbSizeQuota }) => (
+        Database: statusCell(({ dbSize, dbSizeInUse, dbSizeQuota }) => (
           <>
-            {formatSize(dbSize)} {dbSizeQuota > 0 && <small>of {formatSize(dbSizeQuota)}</small>}
+            {formatSize(dbSizeInUse)} {dbSizeQuota > 0 && `of ${formatSize(dbSizeQuota)}`}
+            <small>{formatSize(dbSize)} on disk</small>
           </>
         )),
         'Leader changes': statusCell(({ leaderChanges }) => leaderChanges),
@@ -133,12 +135,13 @@ function Overview(cluster: ClusterUpdate) {
     ),
     Keys: formatCount(cluster.keys),
     Revision: formatCount(cluster.revision),
-    'Largest database': formatSize(Math.max(0, ...responding.map(({ dbSize }) => dbSize))),
+    'Largest database': formatSize(Math.max(0, ...responding.map(({ dbSizeInUse }) => dbSizeInUse))),
     Alarms: cluster.alarms.length || 'none',
   }
   return (
     <>
       <Facts kind="tiles" facts={facts} tones={findTones(cluster)} />
+      <PendingReplacements cluster={cluster} />
       <Findings {...cluster} />
       <Replica {...cluster} />
       <Regions {...cluster} />

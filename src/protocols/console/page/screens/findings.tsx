@@ -3,6 +3,7 @@ import type { ClusterFinding, ClusterMember, ClusterUpdate } from '../../message
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { session } from '../server/requests.ts'
+import { TextWithCommands } from '../ui/commands.tsx'
 import { Notice, type Tone } from '../ui/parts.tsx'
 
 function sentenceOf({ member, finding }: ClusterFinding): string {
@@ -17,14 +18,25 @@ function NextStep({ check, finding }: ClusterFinding) {
   return isLoad && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
 }
 
+function ReplaceHint({ finding, members }: { finding: ClusterFinding; members: readonly ClusterMember[] }) {
+  const member = members.find(({ name, isReplaceable }) => name === finding.member && isReplaceable)
+  if (finding.check !== 'members' || member === undefined || !session().admin || session().readOnly) return null
+  return (
+    <p>
+      In the console, the button “Replace” on <a href={buildPageUrl('cluster', member.id)}>the member's page</a> takes
+      you through the replacement.
+    </p>
+  )
+}
+
 /** Groups findings with the same advice into one notice. */
-function notices(findings: readonly ClusterFinding[], tone: Tone, linked: readonly ClusterMember[]) {
+function notices(findings: readonly ClusterFinding[], tone: Tone, members: readonly ClusterMember[]) {
   return [...new Set(findings.map(({ advice }) => advice))].map((advice) => {
     const group = findings.filter((one) => one.advice === advice)
     return (
       <Notice key={advice} tone={tone}>
         {group.map((one, i) => {
-          const member = linked.find(({ name }) => name === one.member)
+          const member = members.find(({ name }) => name === one.member)
           return (
             <p key={i}>
               <span class="unseen">{one.severity}: </span>
@@ -34,7 +46,14 @@ function notices(findings: readonly ClusterFinding[], tone: Tone, linked: readon
             </p>
           )
         })}
-        {advice && <p>What to do: {advice}</p>}
+        {advice && (
+          <p>
+            What to do: <TextWithCommands text={advice} />
+          </p>
+        )}
+        {group.map((one, i) => (
+          <ReplaceHint key={i} finding={one} members={members} />
+        ))}
         {group[0] && <NextStep {...group[0]} />}
       </Notice>
     )
@@ -77,7 +96,7 @@ export function Findings({ findings, members }: ClusterUpdate) {
           {[...notes, ...passed].map((one, i) => (
             <p key={i}>
               <b>{one.check}</b>: {sentenceOf(one)}
-              {one.advice && `; ${one.advice}`}
+              {one.advice && <TextWithCommands text={`; ${one.advice}`} />}
             </p>
           ))}
         </details>

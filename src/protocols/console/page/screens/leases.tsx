@@ -1,15 +1,15 @@
 /** Lists leases with their remaining TTL and attached keys. The URL may select a single lease. */
 import { Plus } from 'lucide-preact'
 import type { Int64 } from '../../messages.ts'
-import { describeError, isPermissionDenied } from '../formats/errors.ts'
+import { Grant, Revoke } from '../dialogs/leases.tsx'
+import { describeError } from '../formats/errors.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeaseId } from '../server/etcd.ts'
+import { hiddenKeysText, leaseWithKeys, loadLease } from '../server/leases.ts'
 import { DialogButton } from '../ui/action.tsx'
-import { FormDialog } from '../ui/dialog.tsx'
-import { Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Bar, Card, Facts, Heading, KeyLink, KeyText } from '../ui/parts.tsx'
+import { Bar, Card, Facts, Heading, KeyLink } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const pageSize = 25
@@ -18,20 +18,6 @@ const pollMs = 3000
 export function formatTimeLeft({ TTL }: Lease): string {
   return int64ToNumber(TTL) < 0 ? 'ended' : `${formatSeconds(int64ToNumber(TTL))} left`
 }
-
-function leaseWithKeys(ID: Int64, signal: AbortSignal): Promise<Lease> {
-  return etcd('lease/timetolive', { ID, keys: true }, signal)
-}
-
-/** Loads a lease with its keys, or without them if the user may not read all of them. */
-export async function loadLease(ID: Int64, signal: AbortSignal): Promise<Lease & { keysHidden?: boolean }> {
-  return leaseWithKeys(ID, signal).catch(async (error: Error) => {
-    if (!isPermissionDenied(error)) throw error
-    return { ...(await etcd<Lease>('lease/timetolive', { ID }, signal)), keysHidden: true }
-  })
-}
-
-export const hiddenKeysText = 'Hidden, because your roles do not cover all of them.'
 
 export function LeaseLink({ id }: { id: Int64 }) {
   return (
@@ -47,38 +33,6 @@ export function LeaseWithTime({ id }: { id: Int64 }) {
     <div class="row">
       <LeaseLink id={id} /> <span>{value ? formatTimeLeft(value) : error && describeError(error.message)}</span>
     </div>
-  )
-}
-
-function Grant() {
-  const work = async (fields: FormValues) => {
-    const { ID } = await etcd<Lease>('lease/grant', { TTL: fields('ttl') })
-    location.assign(buildPageUrl('leases', formatLeaseId(ID)))
-    return `Granted lease ${formatLeaseId(ID)}.`
-  }
-  return (
-    <FormDialog title="New lease" action="Grant" work={work}>
-      <Field label="Time to live, in seconds" name="ttl" type="number" initial={3600} required />
-    </FormDialog>
-  )
-}
-
-export function Revoke({ id }: { id: Int64 }) {
-  const work = () => etcd('lease/revoke', { ID: id }).then(() => `Revoked lease ${formatLeaseId(id)}.`)
-  return (
-    <FormDialog title="Revoke the lease" action="Revoke" confirm={formatLeaseId(id)} work={work}>
-      <p>Its keys are deleted, and its owner loses the locks and elections that it holds.</p>
-      <Loaded load={useLoad((signal) => leaseWithKeys(id, signal), id)}>
-        {({ keys = [] }) => (
-          <Table
-            label="Keys to delete"
-            rows={keys}
-            empty="It has no keys."
-            columns={{ Key: (key) => <KeyText bytes={decodeBase64(key)} /> }}
-          />
-        )}
-      </Loaded>
-    </FormDialog>
   )
 }
 

@@ -2,23 +2,28 @@
 import { LockOpen } from 'lucide-preact'
 import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
+import { Revoke } from '../dialogs/leases.tsx'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
-import { call } from '../server/requests.ts'
+import { hiddenKeysText, loadLease } from '../server/leases.ts'
+import { call, session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
+import { AuthorOf, useAuthors } from '../ui/author.tsx'
 import { Field, NavigationForm } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Empty, Facts, Heading, KeyLink, KeyText, Notice } from '../ui/parts.tsx'
 import { Table, useShowMore } from '../ui/table.tsx'
-import { formatTimeLeft, hiddenKeysText, LeaseLink, loadLease, Revoke } from './leases.tsx'
+import { formatTimeLeft, LeaseLink } from './leases.tsx'
 
 const pollMs = 3000
 
 /** Kept small, because each lock on the screen polls its holder's lease. */
 const locksShown = 10
 const otherKeysShown = 10
+/** The most that a member returns. */
+const authorsMax = 1000
 
 function Holder({ lock, claim }: { lock: LockQueue; claim: LockClaim }) {
   const load = useLoad((signal) => loadLease(claim.lease, signal), claim.lease, pollMs)
@@ -53,6 +58,10 @@ function Queue({ lock }: { lock: LockQueue }) {
   const { claims } = lock
   const name = decodeBase64(lock.name)
   const isElection = claims.some(({ value }) => value !== undefined)
+  const revisions = claims.slice(0, authorsMax).map(({ create_revision }) => create_revision)
+  const authors = useAuthors(revisions)
+  const authorOf = ({ create_revision: revision }: LockClaim) =>
+    revisions.includes(revision) ? <AuthorOf revision={revision} load={authors} /> : '–'
   const first = <Badge tone="good">{isElection ? 'leads' : 'holds'}</Badge>
   return (
     <Card
@@ -70,6 +79,7 @@ function Queue({ lock }: { lock: LockQueue }) {
         empty="No current holder."
         columns={{
           Place: (claim) => (claim === claims[0] ? first : <Badge>waits, no. {claims.indexOf(claim)}</Badge>),
+          ...(session().admin && { Author: authorOf }),
           Lease: ({ lease }) => <LeaseLink id={lease} />,
           Requested: ({ time_ms, time_error_ms, create_revision }) => (
             <>

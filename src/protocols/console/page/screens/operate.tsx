@@ -1,12 +1,14 @@
 /** Administrative operations on members and on the whole store. */
 import { Download } from 'lucide-preact'
 import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
-import { AddMember, Replace } from '../dialogs/new-member.tsx'
+import { AddMember, PendingReplacements, Replace } from '../dialogs/new-member.tsx'
 import { Compact, Defragment, Disarm, MoveLeader, Promote, Remove } from '../dialogs/operations.tsx'
 import { formatCount, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
-import { session } from '../server/requests.ts'
+import { loadSession, session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
+import { InlineCommand } from '../ui/commands.tsx'
+import { useSubmit } from '../ui/form.tsx'
 import { Badge, Card, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 import { Role } from './cluster.tsx'
@@ -39,6 +41,35 @@ function MemberActions({ cluster, member }: { cluster: ClusterUpdate; member: Cl
   )
 }
 
+/**
+ * A snapshot can be larger than the browser's memory, so the browser downloads it from a link. The page cannot see that
+ * request fail, and therefore checks the session first.
+ */
+async function downloadSnapshot(): Promise<void> {
+  await loadSession()
+  if (!session().admin) throw new Error('Nothing was downloaded. A snapshot needs a user with the root role.')
+  Object.assign(document.createElement('a'), { href: routes.snapshot, download: '' }).click()
+}
+
+function Snapshot() {
+  const { error, onSubmit } = useSubmit(downloadSnapshot)
+  const button = session().admin && (
+    <form onSubmit={onSubmit}>
+      <button type="submit" class="button">
+        <Download /> Download snapshot
+      </button>
+    </form>
+  )
+  return (
+    <Card title="Snapshot" actions={button}>
+      <p class="prose">
+        All keys, leases and users in one file, for <InlineCommand text="keelsonctl snapshot restore" />.
+      </p>
+      <Failure error={error} />
+    </Card>
+  )
+}
+
 function Operations(cluster: ClusterUpdate) {
   const { members, alarms, revision, compactRevision } = cluster
   const add = (
@@ -46,13 +77,9 @@ function Operations(cluster: ClusterUpdate) {
       Add a member
     </DialogButton>
   )
-  const snapshot = session().admin && (
-    <a class="button" href={routes.snapshot} download>
-      <Download /> Download snapshot
-    </a>
-  )
   return (
     <>
+      <PendingReplacements cluster={cluster} />
       <Card title="Members" actions={add}>
         <Table
           label="Members"
@@ -99,11 +126,7 @@ function Operations(cluster: ClusterUpdate) {
           Revisions {formatCount(Math.max(1, compactRevision))} to {formatCount(revision)} can be read and restored.
         </p>
       </Card>
-      <Card title="Snapshot" actions={snapshot}>
-        <p class="prose">
-          All keys, leases and users in one file, for <code>keelsonctl snapshot restore</code>.
-        </p>
-      </Card>
+      <Snapshot />
     </>
   )
 }

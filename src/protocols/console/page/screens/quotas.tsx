@@ -1,28 +1,21 @@
-/** The quotas by key prefix with their usage, and the dialogs that change them. */
+/** The quotas by key prefix with their usage, and the writes that they have recently rejected. */
 import { Plus } from 'lucide-preact'
-import { parseByteLimit, parseCountLimit } from '../../../../base/parse-limit.ts'
-import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
-import type { Base64, Int64 } from '../../messages.ts'
+import { escapeName } from '../../../../operations/key-files/bytes.ts'
+import { type Int64, type QuotaRejections, routes } from '../../messages.ts'
+import { ChangeQuota, NewQuota, RemoveQuota } from '../dialogs/quotas.tsx'
 import { buildPageUrl } from '../formats/page-url.ts'
-import { formatCount, formatSize } from '../formats/units.ts'
-import { decodeBase64, etcd, int64ToNumber } from '../server/etcd.ts'
-import { listQuotas, type Quota } from '../server/quotas.ts'
+import { formatCount, formatSeconds, formatSize } from '../formats/units.ts'
+import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
+import { listQuotas, type Quota, usedShare } from '../server/quotas.ts'
+import { call } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
-import { FormDialog } from '../ui/dialog.tsx'
-import { Field, type FormValues } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Bar, Card, Heading, KeyText } from '../ui/parts.tsx'
+import { Badge, Bar, Card, Failure, Heading, KeyText, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const pollMs = 3000
 /** The same threshold as in the alert `KeelsonPrefixQuotaNearlyFull`. */
 const nearlyFullShare = 0.8
-
-/** The share of the quota's fullest size limit that is in use. */
-function usedShare({ limits, used_bytes, used_keys }: Quota): number {
-  const share = (used?: Int64, limit?: Int64) => (limit === undefined ? 0 : int64ToNumber(used) / int64ToNumber(limit))
-  return Math.max(share(used_bytes, limits.bytes), share(used_keys, limits.keys))
-}
 
 function Usage(props: { used: Int64 | undefined; limit: Int64 | undefined; format: (value: number) => string }) {
   const { format } = props
@@ -36,107 +29,72 @@ function Usage(props: { used: Int64 | undefined; limit: Int64 | undefined; forma
   )
 }
 
-function Status({ share }: { share: number }) {
-  if (share >= 1) return <Badge tone="bad">full</Badge>
-  return share >= nearlyFullShare ? <Badge tone="warn">nearly full</Badge> : <Badge tone="good">ok</Badge>
-}
+const limitNames: Readonly<Record<string, string>> = { bytes: 'size', keys: 'keys', rate: 'write rate' }
 
-/** Formats a limit for editing, without rounding it. */
-function formatExactSize(limit: Int64 | undefined): string {
-  if (limit === undefined) return ''
-  const short = formatSize(int64ToNumber(limit))
-  return /^[\d.]+ \w+$/.test(short) && parseByteLimit(short) === int64ToNumber(limit) ? short : limit
-}
-
-function readLimit(fields: FormValues, name: string, parse: (text: string) => number): number | undefined {
-  const text = fields(name).trim()
-  try {
-    return text === '' ? undefined : parse(text)
-  } catch (cause) {
-    throw new Error(`"${text}" is not a limit: ${(cause as Error).message}. Leave the field empty for no limit.`, {
-      cause,
-    })
-  }
-}
-
-function SetQuota({ quota }: { quota?: Quota }) {
-  const work = async (fields: FormValues): Promise<string> => {
-    const limits = {
-      bytes: readLimit(fields, 'bytes', parseByteLimit),
-      keys: readLimit(fields, 'keys', parseCountLimit),
-      write_bytes_per_second: readLimit(fields, 'rate', parseByteLimit),
-    }
-    if (Object.values(limits).every((limit) => limit === undefined)) throw new Error('Enter at least one limit.')
-    const prefix = quota?.prefix ?? btoa(parseEscaped(fields('prefix')))
-    const response = await etcd<{ quota: Quota }>('quota/set', { prefix, limits })
-    if (usedShare(response.quota) <= 1) return 'The quota is set.'
-    return 'The quota is set, but the prefix already exceeds it. Writes that add to it will be rejected.'
+/** @param latest the quota's latest rejection in the last minute */
+function Status({ share, latest }: { share: number; latest: QuotaRejections['rejections'][number] | undefined }) {
+  const badge = () => {
+    if (share >= 1) return <Badge tone="bad">full</Badge>
+    if (latest) return <Badge tone="bad">{latest.limit === 'rate' ? 'rate exceeded' : 'writes rejected'}</Badge>
+    return share >= nearlyFullShare ? <Badge tone="warn">nearly full</Badge> : <Badge tone="good">ok</Badge>
   }
   return (
-    <FormDialog title={quota === undefined ? 'Set a quota' : 'Change the quota'} action="Save" work={work}>
-      {quota === undefined ? (
-        <Field label="Prefix" name="prefix" placeholder="/tenant-a/" required />
-      ) : (
-        <p>
-          <KeyText bytes={decodeBase64(quota.prefix)} />
-        </p>
+    <div>
+      {badge()}
+      {latest && (
+        <small>
+          The limit on the {limitNames[latest.limit] ?? latest.limit} rejected a write{' '}
+          {formatSeconds(latest.agoMs / 1000)} ago
+        </small>
       )}
-      <Field label="Size" name="bytes" initial={formatExactSize(quota?.limits.bytes)} placeholder="no limit" />
-      <Field label="Keys" name="keys" initial={quota?.limits.keys} placeholder="no limit" />
-      <Field
-        label="Writes per second, in bytes"
-        name="rate"
-        initial={formatExactSize(quota?.limits.write_bytes_per_second)}
-        placeholder="no limit"
-      />
-      <p class="muted">Sizes take a unit, such as 2 GiB or 500 MB.</p>
-    </FormDialog>
+    </div>
   )
 }
 
-function RemoveQuota({ prefix }: { prefix: Base64 }) {
-  const work = () => etcd('quota/remove', { prefix }).then(() => 'The quota is removed.')
-  return (
-    <FormDialog title="Remove the quota" action="Remove" confirm={escapeBytes(decodeBase64(prefix))} work={work}>
-      <p>
-        The keys under <KeyText bytes={decodeBase64(prefix)} /> are kept, and this quota no longer limits them.
-      </p>
-    </FormDialog>
-  )
-}
-
-const columns = {
+const columnsWith = (rejections: QuotaRejections['rejections']) => ({
   Prefix: ({ prefix }: Quota) => (
     <a href={buildPageUrl('weight', decodeBase64(prefix))}>
       <KeyText bytes={decodeBase64(prefix)} />
     </a>
   ),
-  Status: (quota: Quota) => <Status share={usedShare(quota)} />,
+  Status: (quota: Quota) => (
+    <Status share={usedShare(quota)} latest={rejections.find(({ prefix }) => prefix === quota.prefix)} />
+  ),
   Size: ({ used_bytes, limits }: Quota) => <Usage used={used_bytes} limit={limits.bytes} format={formatSize} />,
   Keys: ({ used_keys, limits }: Quota) => <Usage used={used_keys} limit={limits.keys} format={formatCount} />,
   'Write rate': ({ limits: { write_bytes_per_second: rate } }: Quota) =>
     rate === undefined ? 'no limit' : `${formatSize(int64ToNumber(rate))}/s`,
   Actions: (quota: Quota) => (
     <div class="row">
-      <DialogButton admin opens={<SetQuota quota={quota} />}>
+      <DialogButton admin opens={<ChangeQuota quota={quota} />}>
         Change
       </DialogButton>
-      <DialogButton admin kind="danger" opens={<RemoveQuota prefix={quota.prefix} />}>
+      <DialogButton admin kind="danger" opens={<RemoveQuota quota={quota} />}>
         Remove
       </DialogButton>
     </div>
   ),
-}
+})
 
 export function QuotasScreen() {
   const load = useLoad(listQuotas, '', pollMs)
+  // Loaded apart from the quotas, so that a member that does not respond delays only the rejections.
+  const recent = useLoad((signal) => call<QuotaRejections>(routes.quotaRejections, {}, signal), '', pollMs)
+  const { rejections = [], silentMembers = [] } = recent.value ?? {}
   return (
     <>
       <Heading title="Quotas" about="Limits on the size, keys and write rate of a prefix.">
-        <DialogButton admin kind="primary" icon={Plus} opens={<SetQuota />}>
+        <DialogButton admin kind="primary" icon={Plus} opens={<NewQuota />}>
           Set a quota
         </DialogButton>
       </Heading>
+      {load.value && <Failure error={recent.error} />}
+      {load.value?.quotas && silentMembers.length > 0 && (
+        <Notice tone="warn">
+          Writes that were rejected on {escapeName(silentMembers.join(', '))} are not shown. See Cluster for members
+          that do not respond or run an older release.
+        </Notice>
+      )}
       <Card title="Fullest first">
         <Loaded load={load}>
           {({ quotas = [] }) => (
@@ -144,7 +102,7 @@ export function QuotasScreen() {
               label="Quotas"
               rows={quotas.toSorted((a, b) => usedShare(b) - usedShare(a))}
               empty="No prefix that you may read has a quota."
-              columns={columns}
+              columns={columnsWith(rejections)}
             />
           )}
         </Loaded>

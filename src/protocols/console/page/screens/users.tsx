@@ -1,6 +1,8 @@
 /** Users with their roles, and roles with their permissions. Users without the root role see only their own. */
 import { Plus, X } from 'lucide-preact'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
+import type { Logins } from '../../messages.ts'
+import { DisableAuthentication, EnableAuthentication } from '../dialogs/authentication.tsx'
 import {
   AddRole,
   AddUser,
@@ -9,29 +11,27 @@ import {
   DeleteUser,
   GrantPermission,
   GrantRole,
-  type Permission,
   PermissionText,
   RevokePermission,
   RevokeRole,
-  SwitchAuthentication,
 } from '../dialogs/users.tsx'
-import { etcd } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
+import { listPermissions, listRoles, listRolesOf, loadLogins, type Permission } from '../server/users.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Card, Heading } from '../ui/parts.tsx'
+import { Badge, Card, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 interface Lists {
-  readonly users?: readonly string[]
-  readonly roles?: readonly string[]
-  readonly perm?: readonly Permission[]
+  readonly users: readonly User[]
+  readonly roles: readonly string[]
 }
+type User = Pick<Logins['users'][number], 'name' | 'hasPassword'>
 
 async function loadNames(signal: AbortSignal): Promise<Lists> {
-  const { admin, user = '' } = session()
-  if (!admin) return { users: [user], ...(await etcd<Lists>('auth/user/get', { name: user }, signal)) }
-  return { ...(await etcd<Lists>('auth/user/list', {}, signal)), ...(await etcd<Lists>('auth/role/list', {}, signal)) }
+  const { admin, user: name = '' } = session()
+  if (!admin) return { users: [{ name, hasPassword: true }], roles: await listRolesOf(name, signal) }
+  return { users: (await loadLogins(signal)).users, roles: await listRoles(signal) }
 }
 
 function RolesOf({ name }: { name: string }) {
@@ -47,8 +47,8 @@ function RolesOf({ name }: { name: string }) {
       />
     </span>
   )
-  const load = useLoad((signal) => etcd<Lists>('auth/user/get', { name }, signal), name)
-  return <Loaded load={load}>{({ roles }) => <div class="row">{roles?.map(chip) ?? 'none'}</div>}</Loaded>
+  const load = useLoad((signal) => listRolesOf(name, signal), name)
+  return <Loaded load={load}>{(roles) => <div class="row">{roles.length > 0 ? roles.map(chip) : 'none'}</div>}</Loaded>
 }
 
 function PermissionsOf({ role }: { role: string }) {
@@ -64,17 +64,22 @@ function PermissionsOf({ role }: { role: string }) {
       />
     </span>
   )
-  const load = useLoad((signal) => etcd<Lists>('auth/role/get', { role }, signal), role)
-  return <Loaded load={load}>{({ perm }) => <div class="row">{perm?.map(chip) ?? 'none'}</div>}</Loaded>
+  const load = useLoad((signal) => listPermissions(role, signal), role)
+  return <Loaded load={load}>{(held) => <div class="row">{held.length > 0 ? held.map(chip) : 'none'}</div>}</Loaded>
 }
 
-function Users({ users = [], roles = [] }: Lists) {
+function Users({ users, roles }: Lists) {
   // The root role can be granted without being created. List it last so that the dialog does not preselect it.
   const grantable = [...roles.filter((role) => role !== 'root'), 'root']
   const columns = {
-    User: (name: string) => <b>{escapeName(name)}</b>,
-    Roles: (name: string) => <RolesOf name={name} />,
-    Actions: (name: string) => (
+    User: ({ name, hasPassword }: User) => (
+      <div class="row">
+        <b>{escapeName(name)}</b>
+        {!hasPassword && <Badge tone="warn">no password</Badge>}
+      </div>
+    ),
+    Roles: ({ name }: User) => <RolesOf name={name} />,
+    Actions: ({ name }: User) => (
       <>
         <DialogButton admin opens={<GrantRole user={name} roles={grantable} />}>
           Grant role
@@ -102,7 +107,7 @@ function Users({ users = [], roles = [] }: Lists) {
   )
 }
 
-function Roles({ roles = [] }: Lists) {
+function Roles({ roles }: Lists) {
   const columns = {
     Role: (role: string) => <b>{escapeName(role)}</b>,
     Permissions: (role: string) => (role === 'root' ? 'everything' : <PermissionsOf role={role} />),
@@ -141,7 +146,7 @@ export function UsersScreen() {
         title="Users and roles"
         about={authEnabled ? 'Authentication is on.' : 'Authentication is off, so permissions are not checked.'}
       >
-        <DialogButton admin opens={<SwitchAuthentication verb={authEnabled ? 'disable' : 'enable'} />}>
+        <DialogButton admin opens={authEnabled ? <DisableAuthentication /> : <EnableAuthentication />}>
           {authEnabled ? 'Disable' : 'Enable'} authentication
         </DialogButton>
       </Heading>

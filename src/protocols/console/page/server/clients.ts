@@ -31,6 +31,8 @@ export interface ClientInfo {
   readonly load?: Int64
   readonly memory_bytes?: Int64
   readonly blocked_seconds?: number
+  /** The members that serve a blocked client nevertheless. */
+  readonly not_blocked_on?: readonly string[]
 }
 
 export interface ClientList {

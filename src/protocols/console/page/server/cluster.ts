@@ -1,10 +1,20 @@
 /** Subscribes to the cluster stream and keeps each member's samples for the last hour. */
 import { useEffect, useState } from 'preact/hooks'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
-import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
-import { keepConnected, stream } from './requests.ts'
+import { type ClusterMember, type ClusterUpdate, memberRemovedText, routes } from '../../messages.ts'
+import { Store } from '../ui/store.ts'
+import { keepConnected, session, stream } from './requests.ts'
 
 const hourMs = 3_600_000
+
+/** Set once the member that serves the page has been removed. */
+export const removalStore = new Store<{ memberId: string; others: readonly ClusterMember[] } | undefined>(undefined)
+let lastMembers: readonly ClusterMember[] = []
+
+export function markServingMemberRemoved(): void {
+  const { memberId } = session()
+  removalStore.set({ memberId, others: lastMembers.filter(({ id }) => id !== memberId) })
+}
 
 /** A member that has never started has no name. */
 export function memberName({ name, id }: ClusterMember): string {
@@ -54,11 +64,16 @@ export function useCluster(): { cluster?: ClusterUpdate; error?: Error } {
       let cluster: ClusterUpdate | undefined
       for await (const update of stream<ClusterUpdate>(routes.cluster, {}, controller.signal)) {
         cluster = withEarlierSamples(escapeStrings(update), cluster)
+        lastMembers = cluster.members
         setState({ cluster })
       }
     }
+    const onLost = (error: Error) => {
+      if (error.message === memberRemovedText) markServingMemberRemoved()
+      else setState((last) => ({ ...last, error }))
+    }
     // `keepConnected` reports failures to its callback and never rejects.
-    void keepConnected(controller.signal, connect, (error) => setState((last) => ({ ...last, error })))
+    void keepConnected(controller.signal, connect, onLost)
     return () => controller.abort()
   }, [visible])
   return state

@@ -14,6 +14,17 @@ export function listQuotas(signal?: AbortSignal): Promise<{ readonly quotas?: re
   return etcd('quota/list', {}, signal)
 }
 
+export async function findQuota(prefix: Base64, signal?: AbortSignal): Promise<Quota | undefined> {
+  const { quotas } = await etcd<{ quotas?: Quota[] }>('quota/list', { prefix }, signal)
+  return quotas?.find((quota) => quota.prefix === prefix)
+}
+
+/** The share of the quota's fullest size limit that is in use. */
+export function usedShare({ limits, used_bytes, used_keys }: Quota): number {
+  const share = (used?: Int64, limit?: Int64) => (limit === undefined ? 0 : int64ToNumber(used) / int64ToNumber(limit))
+  return Math.max(share(used_bytes, limits.bytes), share(used_keys, limits.keys))
+}
+
 export async function listSizeQuotas(): Promise<SizeQuota[]> {
   const { quotas = [] } = await listQuotas()
   return quotas.map(({ prefix, limits, used_keys, used_bytes }) => ({

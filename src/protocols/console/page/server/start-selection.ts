@@ -1,6 +1,6 @@
 /** Finds where a user without the root role should start. */
 import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
-import type { Permission } from '../dialogs/users.tsx'
+import type { Permission } from './users.ts'
 import { decodeBase64, etcd, type Selection } from './etcd.ts'
 import { session } from './requests.ts'
 

@@ -3,19 +3,7 @@ import { useState } from 'preact/hooks'
 import { type Bytes, encodeText, escapeBytes, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { showToast } from './dialog.tsx'
 import { Button, Failure } from './parts.tsx'
-
-/** Browsers provide `navigator.clipboard` only over HTTPS and on localhost. */
-async function writeClipboard(text: string): Promise<void> {
-  if (navigator.clipboard !== undefined) return navigator.clipboard.writeText(text)
-  const onCopy = (event: ClipboardEvent) => {
-    event.preventDefault()
-    event.clipboardData?.setData('text/plain', text)
-  }
-  document.addEventListener('copy', onCopy)
-  const copied = document.execCommand('copy')
-  document.removeEventListener('copy', onCopy)
-  if (!copied) throw new Error('The browser denied access to the clipboard. Select the text and copy it.')
-}
+import { writeClipboard } from './write-clipboard.ts'
 
 /** Copies text exactly, and other bytes with `\xNN` escapes. */
 export function CopyButton({ name, bytes }: { name: 'key' | 'prefix' | 'value' | 'command'; bytes: Bytes }) {

@@ -5,6 +5,7 @@ import { type Bytes, displayText, encodeText, escapeBytes } from '../../../../op
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatSize } from '../formats/units.ts'
+import { TextWithCommands } from './commands.tsx'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'plain'
 export interface ChildrenProps {
@@ -78,7 +79,7 @@ export function Failure({ error }: { error: Error | undefined }) {
   return (
     <div role="alert">
       <Notice tone="bad">
-        {displayText(encodeText(describeError(error.message)))}
+        <TextWithCommands text={displayText(encodeText(describeError(error.message)))} />
         {isPermissionDenied(error) && (
           <p>
             See <a href={buildPageUrl('users')}>what your roles allow</a>.
