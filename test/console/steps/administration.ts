@@ -39,7 +39,7 @@ export const administrationSteps: Steps = {
     await tab.sees('the quota has changed meanwhile', tab.dialog)
     await tab.sees('2 MiB', tab.dialog.locator('.facts'))
     await tab.finish('Save')
-    assert.deepEqual(await limits(), { bytes: 2 ** 21, keys: 20, writeBytesPerSecond: 0 })
+    assert.deepEqual(await limits(), { bytes: 2 ** 21, keys: 20 })
 
     await tab.sees('0 of 20', tab.row('/q/'))
     await tab.click('Remove', tab.row('/q/'))

@@ -196,7 +196,7 @@ test('errors are shown without gRPC wrapping', () => {
     describeError('rpc error: code = PermissionDenied desc = etcdserver: permission denied'),
     'Permission denied.',
   )
-  assert.equal(describeError('etcdserver: key is not provided'), 'Key is not provided')
+  assert.equal(describeError('etcdserver: key is not provided'), 'Key is not provided. Enter a key.')
 })
 
 test('a lag is attributed to applying, the disk or the network', () => {

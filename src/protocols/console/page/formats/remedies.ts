@@ -4,17 +4,16 @@ import { errorTable, type Reason } from '../../../../base/errors.ts'
 const doctor = 'Run keelsonctl doctor to find the cause.'
 const retry = 'Try again in a moment.'
 const logIn = 'Your session has expired or changed, so nothing was done. Log in if the page asks you to, and try again.'
+const timedOut = `The request timed out. If it was a write, it may still take effect. ${doctor}`
 const staleList = 'It may have been changed by another user: check the current list.'
 
 /** Each follows the error's own text. */
 // biome-ignore format: a table
-export const remedies: Readonly<Partial<Record<Reason, string>>> = {
+const remedies: Readonly<Partial<Record<Reason, string>>> = {
   EmptyKey: 'Enter a key.',
   KeyNotFound: 'It may have been deleted: check its History.',
   TooManyOps: 'Select fewer keys, or raise --max-txn-ops.',
-  RequestTooLarge: 'Use a smaller value, or raise --max-request-bytes on all members.',
   TooManyRequests: `The member is behind with its writes. ${retry}`,
-  LeaseNotFound: 'It has expired or been revoked, and its keys were deleted with it.',
   LeaseExist: 'An earlier attempt has granted it: check the list under Leases.',
   LeaseTtlTooLarge: 'Use at most 9,000,000,000 seconds.',
   WatchCanceled: 'Reload the page to watch again.',
@@ -54,12 +53,25 @@ export const remedies: Readonly<Partial<Record<Reason, string>>> = {
 
 /** Each replaces a text that would mislead in the console. */
 // biome-ignore format: a table
-export const rewordings: Readonly<Partial<Record<Reason, string>>> = {
+const rewordings: Readonly<Partial<Record<Reason, string>>> = {
+  PermissionDenied: 'Permission denied.',
+  Compacted: 'A compaction has removed this revision. The Keys screen shows the revisions that remain, and older values are only in backups.',
+  FutureRevision: 'This revision does not exist yet. Choose an earlier one.',
+  LeaseNotFound: 'This lease does not exist. It may have expired or been revoked. The Leases screen lists the current ones.',
+  RequestTooLarge: 'The request exceeds the size limit. Use a smaller value, or raise --max-request-bytes on the members.',
+  NoSpace: 'The database is full. Delete unused keys, and compact under Operate. By default, the NOSPACE alarm then clears by itself.',
+  NoLeader: 'The cluster has no leader. Check its members under Cluster.',
+  Timeout: timedOut,
+  TimeoutDueToLeaderFail: timedOut,
+  TimeoutDueToConnectionLost: timedOut,
+  TimeoutWaitAppliedIndex: timedOut,
+  LeaderTransferTimeout: timedOut,
+  DeadlineExceeded: timedOut,
+  AuthOldRevision: 'Users or roles changed during the request. Try again.',
   InvalidAuthToken: logIn,
   InvalidAuthManagement: 'While authentication is on, the user root and the role root cannot be deleted, and root keeps that role. Disable authentication first.',
   Unhealthy: 'Too few members have been connected for the last few seconds, so this change could cost the quorum. Bring back or remove the members that do not respond, and try again.',
   Overloaded: `The member is overloaded or cannot serve requests now, and has done nothing. ${retry}`,
-  DeadlineExceeded: `The request timed out. If it was a write, it may still take effect. ${doctor}`,
 }
 
 const byText = new Map<string, Reason>(Object.entries(errorTable).map(([reason, { text }]) => [text, reason as Reason]))

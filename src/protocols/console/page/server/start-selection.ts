@@ -1,8 +1,8 @@
 /** Finds where a user without the root role should start. */
 import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
-import type { Permission } from './users.ts'
 import { decodeBase64, etcd, type Selection } from './etcd.ts'
 import { session } from './requests.ts'
+import type { Permission } from './users.ts'
 
 /** Returns the first prefix that the user may read, or else the first key. Undefined if the user may read all keys. */
 export async function loadStartSelection(signal: AbortSignal): Promise<Selection | undefined> {
