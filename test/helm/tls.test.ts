@@ -79,3 +79,16 @@ test('the notes warn that an issuer from issuerRef can sign a login for root', {
     [true, false, false],
   )
 })
+
+test('a short-lived certificate raises its alert only once its renewal is overdue', { skip }, async () => {
+  const set = 'tls.client.mode=certManager,tls.certManager.duration=24h,metrics.prometheusRule.enabled=true'
+  const manifests = parseManifests(await template(defaults, { set, apiVersions: ['monitoring.coreos.com/v1'] }))
+  const rule = manifests.find(({ kind }) => kind === 'PrometheusRule')
+  const rules = at<{ rules: { alert?: string; expr: string }[] }[]>(rule, 'spec', 'groups').flatMap(
+    ({ rules }) => rules,
+  )
+  assert.match(
+    rules.find(({ alert }) => alert === 'KeelsonCertificateExpires')?.expr ?? '',
+    /^[^<]+file!="\/tls\/client\/tls.crt"[^<]+< 7 \* 24[^<]+ or [^<]+file="\/tls\/client\/tls.crt"[^<]+< 14400$/,
+  )
+})

@@ -59,6 +59,9 @@ The selectors stay unchanged if the user's own scrape configuration names the jo
 {{- $_ := set $rule "expr" (include "keelson.releaseQuery" (dict "root" $.root "query" $rule.expr)) -}}
 {{- end -}}
 {{- $_ := set $rule "expr" (replace "nodename, node_name" (printf "%s, node_name" $ignored) $rule.expr) -}}
+{{- if eq (toString $rule.alert) "KeelsonCertificateExpires" -}}
+{{- $_ := set $rule "expr" (include "keelson.expiryQuery" (dict "root" $.root "query" $rule.expr)) -}}
+{{- end -}}
 {{- with and $rule.alert $values.metrics.prometheusRule.runbookBaseUrl -}}
 {{- $_ := set $rule.annotations "runbook_url" (printf "%s/%s" (trimSuffix "/" .) $rule.annotations.runbook_url) -}}
 {{- end -}}
@@ -82,4 +85,24 @@ The selectors stay unchanged if the user's own scrape configuration names the jo
 {{- /* The general rules expect a component that they saw in the last hour. A release always expects its components. */ -}}
 {{- $seenRecently := `max without \([^)]+\)\s+\(last_over_time\((\w+\{[^}]+\})\[1h\]\)\)` -}}
 {{ regexReplaceAll $seenRecently $query (printf `label_replace(absent(${1}), "namespace", "%s", "", "")` $namespace) }}
+{{- end }}
+
+{{/* A short-lived certificate is always within a week of its expiry. Its alert waits until half of the time for the renewal has passed. */}}
+{{- define "keelson.expiryQuery" -}}
+{{- $tls := .root.Values.tls -}}
+{{- $queries := list -}}
+{{- $others := .query -}}
+{{- range $side := list "peer" "client" -}}
+{{- $mode := include "keelson.tlsMode" (dict "root" $.root "side" $side) -}}
+{{- if has $mode (list "auto" "certManager") -}}
+{{- $lead := div (include "keelson.seconds" (index $tls $mode).duration) 3 -}}
+{{- with and (eq $mode "certManager") (include "keelson.renewBefore" $.root) }}{{ $lead = include "keelson.seconds" . | int64 }}{{ end -}}
+{{- if lt $lead (mul 14 24 3600) -}}
+{{- $file := printf `"/tls/%s/tls.crt"` $side -}}
+{{- $others = replace "}" (printf ", file!=%s}" $file) $others -}}
+{{- $queries = append $queries (replace "}" (printf ", file=%s}" $file) $.query | replace "7 * 24 * 60 * 60" (div $lead 2 | toString)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{ prepend $queries $others | join " or " }}
 {{- end }}

@@ -32,7 +32,7 @@ secret: { secretName: {{ include "keelson.tlsSecret" . }} }
 
 {{/* The name of the Secret in a live volume from keelson.tlsVolume. */}}
 {{- define "keelson.secretOfVolume" -}}
-{{ (.secret).secretName }}{{ range (.projected).sources }}{{ (.secret).name }}{{ end }}
+{{ dig "secret" "secretName" "" . }}{{ range dig "projected" "sources" list . }}{{ dig "secret" "name" "" . }}{{ end }}
 {{- end }}
 
 {{/* Rejects a value that is not a list of certificates, or that would make the running members reject their present certificates. */}}

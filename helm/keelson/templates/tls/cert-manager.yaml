@@ -15,8 +15,8 @@ metadata:
 spec:
   selfSigned: {}
 {{- end }}
-{{- range $side := $sides }}
-{{- if eq (get $keepers $side) "certManager" }}
+{{- range $side := list "peer" "client" }}
+{{- if or (eq (get $keepers $side) "certManager") (include "keelson.hasCaCertificate" (dict "root" $ "side" $side)) }}
 ---
 # Peers and clients have separate CAs, so that a client certificate cannot be used to act as a member.
 apiVersion: cert-manager.io/v1
@@ -36,6 +36,7 @@ spec:
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Never }
   issuerRef: { group: cert-manager.io, kind: Issuer, name: {{ $name }}-selfsigned }
 {{- end }}
+{{- if has $side $sides }}
 {{- if $own }}
 ---
 apiVersion: cert-manager.io/v1
@@ -87,4 +88,5 @@ spec:
     {{- else }}
     {{- toYaml $.Values.tls.certManager.issuerRef | nindent 4 }}
     {{- end }}
+{{- end }}
 {{- end }}
