@@ -28,6 +28,7 @@ const checks: Readonly<Record<CheckName, readonly [warning: string, critical: st
   kept: ['A member has [kept data](../runbooks.md#kept-data) that may hold writes that the cluster lacks', ''],
   scrub: ['With `--scrub`: a member repaired its log, or did not finish the scrub', 'The scrub found other damage'],
   versions: ['Members differ in their Keelson version or their etcd API version', ''],
+  'early-commit': ['Only a note: a member runs without [early commit](../concepts.md#early-commit)', ''],
   'fast-path': ['Members differ in `--enable-fast-path`', ''],
   clocks: ['2 seconds of skew', '30 seconds of skew'],
   certificates: ['Expires within 30 days', 'Expires within 7 days'],

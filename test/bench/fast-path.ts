@@ -1,6 +1,6 @@
 /**
- * Measures the benefit and cost of the fast path. Two clusters, one with `--enable-fast-path`, alternate under the same
- * load while a proxy delays all peer traffic. Client traffic is not delayed.
+ * Measures the benefit and cost of early commit, or of the fast path on top of it. Two clusters, one without the feature, alternate
+ * under the same load while a proxy delays all peer traffic. Client traffic is not delayed.
  */
 
 import { join } from 'node:path'
@@ -8,14 +8,14 @@ import { defined } from '../../src/base/assert.ts'
 import { methods } from '../support/client.ts'
 import type { TestCluster } from '../support/cluster.ts'
 import { startCluster } from '../support/cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { clusterFastCommits, waitForFastPathOpen } from '../support/fast-path.ts'
+import { type CommitKind, countCommits, waitForFastPathOpen } from '../support/fast-path.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { type Column, formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { timedRun, warmUp, writeBody } from './h2load.ts'
 import { cpuSeconds, serverEnvironment } from './subjects.ts'
 
 export interface FastPathBench {
+  readonly kind: CommitKind
   readonly nodes: number
   readonly seconds: number
   readonly rounds: number
@@ -36,19 +36,24 @@ interface Workload {
 }
 
 interface Run extends Workload {
+  readonly kind: CommitKind
   readonly seconds: number
   readonly bodyFiles: Readonly<Record<Workload['request'], string>>
 }
 
 type Figures = Readonly<Record<'p50Ms' | 'perSecond' | 'cpuUs' | 'fastShare', number>>
 
+const features = {
+  early: { name: 'early commit', nodesMin: 2, off: ['--early-commit=false'], on: [] },
+  fast: { name: 'the fast path', nodesMin: 4, off: [], on: ['--enable-fast-path', '--fast-path-min-round-trip=0'] },
+}
 const key = 'bench/key'
 const paths = { put: methods.put.path, get: methods.range.path }
 const columns: readonly Column[] = [
   { title: 'delay ms', width: 8 },
   { title: 'request', width: 16, align: 'left' },
   { title: 'client at', width: 14, align: 'left' },
-  ...['in flight', 'p50 off', 'p50 on', 'ratio', 'off/s', 'on/s', 'ratio', 'CPU ratio', 'fast %'].map((title) => ({
+  ...['in flight', 'p50 off', 'p50 on', 'ratio', 'off/s', 'on/s', 'ratio', 'CPU ratio', 'used %'].map((title) => ({
     title,
     width: 9,
   })),
@@ -66,28 +71,28 @@ function listWorkloads({ nodes, inFlight: loads }: FastPathBench): Workload[] {
 }
 
 export async function fastPath(bench: FastPathBench): Promise<void> {
-  const { nodes, seconds, rounds, delaysMs } = bench
-  if (nodes < 2) throw new Error('the fast path needs a follower: add --nodes 3')
+  const { kind, nodes, seconds, rounds, delaysMs } = bench
+  const feature = features[kind]
+  if (nodes < feature.nodesMin) throw new Error(`${feature.name} needs --nodes ${feature.nodesMin} or more`)
   await using directory = await temporaryDirectory()
   const bodyFiles = { put: join(directory.path, 'put'), get: join(directory.path, 'get') }
   await writeBody(bodyFiles.put, methods.put.request.encode({ key, value: Buffer.alloc(256, 'v') }))
   await writeBody(bodyFiles.get, methods.range.request.encode({ key }))
-  await using off = await start(nodes, false)
-  await using on = await start(nodes, true)
+  await using off = await start(nodes, feature.off)
+  await using on = await start(nodes, feature.on)
   for (const cluster of [off, on]) cluster.setLatency(1)
-  await waitForFastPathOpen(on)
-  for (const cluster of [off, on]) await warmUpCluster(cluster, bodyFiles)
+  for (const cluster of [off, on]) await warmUpCluster(cluster, kind, bodyFiles)
   const table = new Table(
-    `Puts and linearizable gets with the fast path off and on, latencies in milliseconds; ${nodes} members on this machine`,
+    `Puts and linearizable gets with ${feature.name} off and on, latencies in milliseconds; ${nodes} members on this machine`,
     columns,
   )
   for (const delayMs of delaysMs) {
     for (const cluster of [off, on]) cluster.setLatency(delayMs)
     for (const workload of listWorkloads(bench)) {
       // The previous row may have closed the fast path for a few seconds.
-      await (delayMs > 0 ? waitForFastPathOpen(on) : untilNear(on))
+      if (kind === 'fast') await waitForFastPathOpen(on)
       const { request, duringPuts, clientAt, inFlight } = workload
-      const cells = await compare({ off, on }, { ...workload, seconds, bodyFiles }, rounds)
+      const cells = await compare({ off, on }, { ...workload, kind, seconds, bodyFiles }, rounds)
       table.row([
         String(delayMs),
         duringPuts ? `${request} during puts` : request,
@@ -100,26 +105,16 @@ export async function fastPath(bench: FastPathBench): Promise<void> {
 }
 
 /** Single requests run different code than batches, so both are warmed up. */
-async function warmUpCluster(cluster: TestCluster, bodyFiles: Run['bodyFiles']): Promise<void> {
+async function warmUpCluster(cluster: TestCluster, kind: CommitKind, bodyFiles: Run['bodyFiles']): Promise<void> {
   for (const endpoint of cluster.endpoints) await warmUp({ endpoint, path: paths.put, bodyFile: bodyFiles.put })
   for (const clientAt of ['follower', 'leader'] as const) {
-    await measure(cluster, { request: 'get', clientAt, inFlight: 1, duringPuts: true, seconds: 3, bodyFiles })
+    await measure(cluster, { kind, request: 'get', clientAt, inFlight: 1, duringPuts: true, seconds: 3, bodyFiles })
   }
 }
 
-function start(members: number, enabled: boolean): Promise<TestCluster> {
-  const args = [`--enable-fast-path=${enabled}`, '--quota-backend-bytes=16000000000']
+function start(members: number, flags: readonly string[]): Promise<TestCluster> {
+  const args = [...flags, '--quota-backend-bytes=16000000000']
   return startCluster({ members, proxied: true, args, env: serverEnvironment })
-}
-
-async function untilNear(cluster: TestCluster): Promise<void> {
-  await eventually(
-    'the leader measures a round trip below --fast-path-min-round-trip (requires an idle machine)',
-    async () => {
-      const { fastPath } = await (await cluster.leader()).status()
-      return fastPath?.reason.includes('--fast-path-min-round-trip') || undefined
-    },
-  )
 }
 
 async function compare(clusters: Record<'off' | 'on', TestCluster>, run: Run, rounds: number): Promise<string[]> {
@@ -157,7 +152,7 @@ async function measure(cluster: TestCluster, run: Run): Promise<Figures> {
   const pids = cluster.running.map(({ running }) => running.pid)
   const counters = async (): Promise<Record<'entries' | 'fast' | 'cpu', number>> => ({
     entries: Math.max(...(await Promise.all(cluster.running.map(async (each) => (await each.status()).raftIndex)))),
-    fast: await clusterFastCommits(cluster),
+    fast: await countCommits(run.kind, run.kind === 'fast' ? [leader] : [members[clientAt] ?? leader]),
     cpu: cpuSeconds(pids),
   })
   const before = await counters()

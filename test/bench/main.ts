@@ -44,8 +44,9 @@ Workloads that run only on request (--only growth, --only regions and so on):
                     interfaces:leases,auth runs only those
   large-store       start, kill, compaction, receiver, probes: the costs that could grow with the store; without etcd;
                     large-store:start,kill runs only those
-  fast-path         puts and gets at each member, with --enable-fast-path off and on, over delayed links;
-                    with --nodes 3 or more, without etcd
+  early-commit      puts and gets at each member, with early commit off and on, over delayed links; with --nodes 3 or more,
+                    without etcd
+  fast-path         the same by default and with --enable-fast-path; with --nodes 5, without etcd
   regions           nine members in three regions 40 ms apart, as a plain cluster and with C-Raft; without etcd
 
   --nodes N         cluster size; the load goes to the leader (1)
@@ -54,8 +55,8 @@ Workloads that run only on request (--only growth, --only regions and so on):
   --rounds N        runs per row; the median is reported (3)
   --keys LIST       store sizes, for unrelated (100000) and interfaces (7000,60000)
   --starts N        number of failovers (20)
-  --delays LIST     milliseconds between members, one way, for fast-path (10)
-  --in-flight LIST  puts in flight, for fast-path (1,512)
+  --delays LIST     milliseconds between members, one way, for early-commit and fast-path (10)
+  --in-flight LIST  puts in flight, for early-commit and fast-path (1,512)
   --beside FOLDER   another build of Keelson, measured too; for overheads, large-store, unrelated and interfaces
   --profile         leave a CPU profile of Keelson in the current folder
   --help
@@ -235,9 +236,10 @@ async function bench(): Promise<void> {
     })
     return
   }
-  if (options.only === 'fast-path') {
+  if (options.only === 'early-commit' || options.only === 'fast-path') {
+    const kind = options.only === 'fast-path' ? 'fast' : 'early'
     const delaysMs = options.delays.split(',').map((text) => (text === '0' ? 0 : number(text)))
-    await fastPath({ nodes, seconds, rounds, delaysMs, inFlight: options['in-flight'].split(',').map(number) })
+    await fastPath({ kind, nodes, seconds, rounds, delaysMs, inFlight: options['in-flight'].split(',').map(number) })
     return
   }
   if (options.only === 'regions') {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { methods } from '../support/client.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { fastCommits } from '../support/fast-path.ts'
+import { countCommits } from '../support/fast-path.ts'
 import { SeededEntropy } from '../support/simulated/entropy.ts'
 import { SmallDisk } from '../support/small-disk.ts'
 import { Journal } from '../support/workloads/journal.ts'
@@ -48,6 +48,8 @@ const watchers = 2
 const holders = 2
 /** Enough writes between two faults to show that the cluster has recovered. */
 const recoveryWrites = 30
+/** Early commit would keep the fast path closed whenever the cluster has three voters. */
+const fastPathFlags = ['--enable-fast-path', '--fast-path-min-round-trip=0', '--early-commit=false']
 /** Clients that never pause would keep the fast path closed. */
 const fastPathPauseMs = 120
 
@@ -108,7 +110,7 @@ export class ChaosRun implements AsyncDisposable {
     const cluster = await TestCluster.create({
       members,
       proxied: true,
-      args: [...memberArgs, `--enable-fast-path=${fastPath}`, '--fast-path-min-round-trip=0'],
+      args: [...memberArgs, ...(fastPath ? fastPathFlags : [])],
       nodeArgs: memberNodeArgs,
     })
     cluster.setLatency(latencyMs)
@@ -228,7 +230,7 @@ export class ChaosRun implements AsyncDisposable {
     await eventually('a write is committed on the fast path', async () => {
       for (const member of this.cluster.running) {
         const { pid } = member.running
-        const count = await fastCommits(member)
+        const count = await countCommits('fast', [member])
         counts.set(pid, count)
         if (!first.has(pid)) first.set(pid, count)
       }

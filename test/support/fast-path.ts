@@ -1,20 +1,17 @@
-/** Fast path queries shared by tests, chaos runs and benchmarks. */
+/** Queries about early commit and the fast path, shared by tests, chaos runs and benchmarks. */
 import type { ClusterMember, TestCluster } from './cluster.ts'
 import { eventually } from './eventually.ts'
 import { parseMetricSamples, scrape } from './metrics-session.ts'
 
-/** What the production guide recommends. The second flag keeps the fast path open on loopback. */
-export const earlyCommitFlags = ['--enable-fast-path', '--fast-path-min-round-trip=0s']
+const commitMetrics = { early: 'keelson_early_commits_total', fast: 'keelson_fast_commits_total' }
 
-/** Returns the number of entries that this process has committed early as a follower, or by fast votes as leader. */
-export async function fastCommits({ endpoint }: ClusterMember): Promise<number> {
-  return parseMetricSamples(await scrape(endpoint)).get('keelson_fast_commits_total') ?? 0
-}
+/** `early`: as a follower, before the leader reported the commit. `fast`: as the leader, by the votes of the fast path. */
+export type CommitKind = keyof typeof commitMetrics
 
-/** Returns the sum of `fastCommits` over the running members. */
-export async function clusterFastCommits({ running }: TestCluster): Promise<number> {
-  const counts = await Promise.all(running.map(fastCommits))
-  return counts.reduce((total, count) => total + count, 0)
+/** Returns the number of entries that the members' current processes have committed in that way. */
+export async function countCommits(kind: CommitKind, members: readonly ClusterMember[]): Promise<number> {
+  const pages = await Promise.all(members.map(({ endpoint }) => scrape(endpoint)))
+  return pages.reduce((total, page) => total + (parseMetricSamples(page).get(commitMetrics[kind]) ?? 0), 0)
 }
 
 export async function waitForFastPathOpen(cluster: TestCluster): Promise<void> {

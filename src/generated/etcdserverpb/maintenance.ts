@@ -935,6 +935,8 @@ export interface StatusResponse {
   readonly downgradeInfo: DowngradeInfo | undefined
   /** A Keelson extension. Absent without `--enable-fast-path`. */
   readonly fastPath: FastPathStatus | undefined
+  /** A Keelson extension. With the default flags it is absent without `withOrigin`, so that etcd's clients get etcd's response. */
+  readonly earlyCommit: EarlyCommitStatus | undefined
   /** A Keelson extension. Absent without `withOrigin`. */
   readonly origin: Origin | undefined
 }
@@ -955,6 +957,7 @@ export interface StatusResponseInit {
   readonly dbSizeQuota?: number | undefined
   readonly downgradeInfo?: DowngradeInfoInit | undefined
   readonly fastPath?: FastPathStatusInit | undefined
+  readonly earlyCommit?: EarlyCommitStatusInit | undefined
   readonly origin?: OriginInit | undefined
 }
 
@@ -1034,6 +1037,9 @@ export function sizeStatusResponse(m: StatusResponseInit): number {
   if (m.fastPath !== undefined) {
     bytes += 2 + keep(reserve(), sizeFastPathStatus(m.fastPath))
   }
+  if (m.earlyCommit !== undefined) {
+    bytes += 2 + keep(reserve(), sizeEarlyCommitStatus(m.earlyCommit))
+  }
   if (m.origin !== undefined) {
     bytes += 2 + keep(reserve(), sizeOrigin(m.origin))
   }
@@ -1104,6 +1110,12 @@ export function writeStatusResponse(m: StatusResponseInit, buffer: Buffer, start
     at = writeKept(buffer, at)
     at = writeFastPathStatus(m.fastPath, buffer, at)
   }
+  if (m.earlyCommit !== undefined) {
+    buffer[at++] = 202
+    buffer[at++] = 62
+    at = writeKept(buffer, at)
+    at = writeEarlyCommitStatus(m.earlyCommit, buffer, at)
+  }
   if (m.origin !== undefined) {
     buffer[at++] = 146
     buffer[at++] = 63
@@ -1128,6 +1140,7 @@ const fieldsOfStatusResponse: FieldNames = {
   12: 'dbSizeQuota',
   13: 'downgradeInfo',
   1000: 'fastPath',
+  1001: 'earlyCommit',
   1010: 'origin',
 }
 
@@ -1147,6 +1160,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
   let dbSizeQuota: number = 0
   let downgradeInfo: DowngradeInfo | undefined
   let fastPath: FastPathStatus | undefined
+  let earlyCommit: EarlyCommitStatus | undefined
   let origin: Origin | undefined
   if (earlier !== undefined) {
     header = earlier.header
@@ -1162,6 +1176,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
     dbSizeQuota = earlier.dbSizeQuota
     downgradeInfo = earlier.downgradeInfo
     fastPath = earlier.fastPath
+    earlyCommit = earlier.earlyCommit
     origin = earlier.origin
   }
   while (r.position < r.end) {
@@ -1218,6 +1233,12 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
         r.leave(outer)
         break
       }
+      case 8010: {
+        const outer = r.enter()
+        earlyCommit = readEarlyCommitStatus(r, earlyCommit)
+        r.leave(outer)
+        break
+      }
       case 8082: {
         const outer = r.enter()
         origin = readOrigin(r, origin)
@@ -1243,6 +1264,7 @@ export function readStatusResponse(r: Reader, earlier?: StatusResponse): StatusR
     dbSizeQuota,
     downgradeInfo,
     fastPath,
+    earlyCommit,
     origin,
   }
 }
@@ -1263,6 +1285,7 @@ export function createStatusResponse(init?: StatusResponseInit): StatusResponse 
     dbSizeQuota: init?.dbSizeQuota ?? 0,
     downgradeInfo: init?.downgradeInfo === undefined ? undefined : createDowngradeInfo(init.downgradeInfo),
     fastPath: init?.fastPath === undefined ? undefined : createFastPathStatus(init.fastPath),
+    earlyCommit: init?.earlyCommit === undefined ? undefined : createEarlyCommitStatus(init.earlyCommit),
     origin: init?.origin === undefined ? undefined : createOrigin(init.origin),
   }
 }
@@ -1284,6 +1307,7 @@ export function toJsonStatusResponse(m: StatusResponseInit, lists: ListsToJson =
   if (m.dbSizeQuota !== undefined && m.dbSizeQuota !== 0) json['dbSizeQuota'] = String(m.dbSizeQuota)
   if (m.downgradeInfo !== undefined) json['downgradeInfo'] = toJsonDowngradeInfo(m.downgradeInfo, lists)
   if (m.fastPath !== undefined) json['fastPath'] = toJsonFastPathStatus(m.fastPath, lists)
+  if (m.earlyCommit !== undefined) json['earlyCommit'] = toJsonEarlyCommitStatus(m.earlyCommit, lists)
   if (m.origin !== undefined) json['origin'] = toJsonOrigin(m.origin, lists)
   return json
 }
@@ -1314,7 +1338,107 @@ export function fromJsonStatusResponse(json: unknown, depth = 0): StatusResponse
       fromJsonDowngradeInfo(value, depth + 1),
     ),
     fastPath: optional(pick(from, 'fastPath', 'fastPath'), (value) => fromJsonFastPathStatus(value, depth + 1)),
+    earlyCommit: optional(pick(from, 'earlyCommit', 'earlyCommit'), (value) =>
+      fromJsonEarlyCommitStatus(value, depth + 1),
+    ),
     origin: optional(pick(from, 'origin', 'origin'), (value) => fromJsonOrigin(value, depth + 1)),
+  }
+}
+
+export interface EarlyCommitStatus {
+  readonly enabled: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface EarlyCommitStatusInit {
+  readonly enabled?: boolean | undefined
+}
+
+export const EarlyCommitStatus: Codec<EarlyCommitStatus, EarlyCommitStatusInit> = {
+  typeName: 'etcdserverpb.EarlyCommitStatus',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeEarlyCommitStatus(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeEarlyCommitStatus(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeEarlyCommitStatus(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeEarlyCommitStatus(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeEarlyCommitStatus(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readEarlyCommitStatus(new Reader(buffer, start, end))
+  },
+  create: createEarlyCommitStatus,
+  toJson: toJsonEarlyCommitStatus,
+  fromJson: (json) => fromJsonEarlyCommitStatus(json),
+}
+
+export function sizeEarlyCommitStatus(m: EarlyCommitStatusInit): number {
+  let bytes = 0
+  if (m.enabled !== undefined && m.enabled) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeEarlyCommitStatus(m: EarlyCommitStatusInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.enabled !== undefined && m.enabled) {
+    buffer[at++] = 8
+    at = writeBool(buffer, at, m.enabled)
+  }
+  return at
+}
+
+const fieldsOfEarlyCommitStatus: FieldNames = { 1: 'enabled' }
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readEarlyCommitStatus(r: Reader, earlier?: EarlyCommitStatus): EarlyCommitStatus {
+  let enabled: boolean = false
+  if (earlier !== undefined) {
+    enabled = earlier.enabled
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 8:
+        enabled = r.bool()
+        break
+      default:
+        r.skip(tag, 'etcdserverpb.EarlyCommitStatus', fieldsOfEarlyCommitStatus)
+    }
+  }
+  return { enabled }
+}
+
+export function createEarlyCommitStatus(init?: EarlyCommitStatusInit): EarlyCommitStatus {
+  return {
+    enabled: init?.enabled ?? false,
+  }
+}
+
+export function toJsonEarlyCommitStatus(m: EarlyCommitStatusInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.enabled !== undefined && m.enabled) json['enabled'] = m.enabled
+  return json
+}
+
+export function fromJsonEarlyCommitStatus(json: unknown, depth = 0): EarlyCommitStatus {
+  const from = fromObject(json, 'etcdserverpb.EarlyCommitStatus', depth)
+
+  return {
+    enabled: fromBool(pick(from, 'enabled', 'enabled'), 'etcdserverpb.EarlyCommitStatus.enabled'),
   }
 }
 

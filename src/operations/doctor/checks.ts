@@ -10,6 +10,7 @@ import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { isSupersededAlarm } from '../../state/cluster/alarms.ts'
 import { findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
+import { earlyCommit, fastPath } from './commit-paths.ts'
 import { compaction, withoutRemovableHistory } from './compaction.ts'
 import { damage, scrub } from './damage.ts'
 import { disk } from './disk.ts'
@@ -54,6 +55,7 @@ export const checks: readonly DoctorCheck[] = [
   scrub,
   cpu,
   versions,
+  earlyCommit,
   fastPath,
   clocks,
   certificates,
@@ -494,21 +496,4 @@ function hashes({ view: { members }, hashes: found }: Evidence): readonly Findin
       ? noMajorityAdvice
       : `a majority agrees (${majority.join(', ')}): run keelsonctl snapshot save on each member (with --endpoints or --pod), then replace the others one at a time`
   return [clusterFinding(check, 'critical', finding, advice)]
-}
-
-/** Reports nothing if no member has the fast path enabled. */
-function fastPath({ view }: Evidence): readonly Finding[] {
-  const check = 'fast-path'
-  const reachable = view.members.filter(({ status }) => status !== undefined)
-  const withoutFastPath = reachable.filter(({ status }) => status?.fastPath === undefined)
-  if (withoutFastPath.length === reachable.length) return []
-  if (withoutFastPath.length > 0) {
-    const finding = 'runs without --enable-fast-path, unlike other members: all writes take the classic path'
-    const advice = 'set the flag on all members or on none'
-    return withoutFastPath.map(({ member }) => memberFinding(check, 'warning', member, finding, advice))
-  }
-  const leaderFastPath = reachable.find(({ member }) => member.id === findReportedLeader(view))?.status?.fastPath
-  if (leaderFastPath === undefined) return []
-  if (leaderFastPath.open) return [clusterFinding(check, 'ok', 'the fast path is open')]
-  return [clusterFinding(check, 'note', `the fast path is closed: ${leaderFastPath.reason}`)]
 }

@@ -32,6 +32,7 @@ export type CheckName =
   | 'kept'
   | 'scrub'
   | 'versions'
+  | 'early-commit'
   | 'fast-path'
   | 'clocks'
   | 'certificates'

@@ -568,6 +568,15 @@ const keelson = {
     'keelson_proposal_copies_skipped_total',
     'Log entries skipped because their proposal was already applied or was abandoned.',
   ),
+  earlyCommitEnabled: gauge('keelson_early_commit_enabled', 'Whether this member runs with early commit: 1 or 0.'),
+  earlyCommits: counter(
+    'keelson_early_commits_total',
+    'Entries that this member committed as a follower, before the leader reported the commit. Not counted with C-Raft.',
+  ),
+  directReads: counter(
+    'keelson_direct_read_rounds_total',
+    'Rounds of linearizable reads that this member confirmed itself as a follower.',
+  ),
   fastOpen: gauge('keelson_fast_open', 'Whether the fast path is open on this member: 1 or 0.'),
   fastClosed: counter('keelson_fast_closed_total', 'Number of times that this leader closed the fast path.', [
     'reason',
@@ -584,11 +593,11 @@ const keelson = {
   ),
   fastCommits: counter(
     'keelson_fast_commits_total',
-    'Entries that this member committed on the fast path: early as a follower, or by fast votes as the leader.',
+    'Entries that this leader committed by the votes of the fast path.',
   ),
   fastCommit: histogram(
     'keelson_fast_commit_seconds',
-    'Time from the arrival of a fast proposal at this leader to its commit. Empty with two or three voters.',
+    'Time from the arrival of a fast proposal at this leader to its commit.',
     stageSeconds,
   ),
   fastSlots: gauge('keelson_fast_slots', 'Uncommitted fast proposals that this member holds outside its log.'),

@@ -48,6 +48,11 @@ test('the global timeouts default to multiples of the local ones', () => {
   assert.deepEqual([cRaft?.heartbeatIntervalMs, cRaft?.electionTimeoutMs], [150, 3000])
 })
 
+test('only --early-commit=false turns off early commit between regions', () => {
+  assert.equal(configOf({ 'enable-fast-path': false }).earlyCommit, true)
+  assert.equal(configOf({ 'early-commit': false }).earlyCommit, false)
+})
+
 test('--c-raft-fast-path follows --enable-fast-path unless it is given', () => {
   assert.ok(configOf({ 'enable-fast-path': true }).fastPath)
   assert.ok(configOf({ 'c-raft-fast-path': true }).fastPath)

@@ -391,9 +391,10 @@ function ignoredWarnings(values: Values, given: FlagSource): DeferredLogLine[] {
   })
 }
 
-/** The manual of release 0.8 turns early commit off with `--enable-fast-path=false`. */
+/** The manual of release 0.8 turns early commit off with `--enable-fast-path=false`, except between regions. */
 function usesEarlyCommit(values: Values, given: FlagSource): boolean {
-  const olderFlagDecides = given('early-commit') === undefined && given('enable-fast-path') !== undefined
+  const olderFlagDecides =
+    given('early-commit') === undefined && given('enable-fast-path') !== undefined && !values['enable-c-raft']
   return values[olderFlagDecides ? 'enable-fast-path' : 'early-commit']
 }
 

@@ -77,10 +77,15 @@ export class Maintenance implements MaintenancePort {
       raftAppliedIndex: machine.appliedIndex,
       isLearner: this.isLearner,
       errors,
+      earlyCommit: this.hasEarlyCommit,
       fastPath: this.fastPath(),
       origin: ifAssigned(machine.membership.origin),
       downgrade: machine.membership.downgrade,
     }
+  }
+
+  get hasEarlyCommit(): boolean {
+    return this.#parts.config.earlyCommit
   }
 
   fastPath(): FastPathStatus | undefined {

@@ -202,6 +202,7 @@ export class RegionMember implements RegionsPort {
       id: core.id,
       uncheckedIndex,
       fastPath: core.fastPath,
+      earlyCommit: options.config.earlyCommit,
       region: placement.regionId,
       initialTopology: placement.initialTopology,
       localElectionTicks: core.electionTicks,

@@ -48,7 +48,8 @@ export const endpointStatus = command({
   examples: ['endpoint status --cluster -w table'],
   description: `Shows the status of each endpoint.
 The simple format shows ${headers.map((each) => each.toLowerCase()).join(', ')}.
-If members run with --enable-fast-path, the table and json formats also show whether it is open, or why it is closed.
+Early commit is on by default. If a member has it off, or runs with --enable-fast-path, the table and json formats show whether
+early commit is on, and whether the fast path is open or why it is closed.
 In a multi-region cluster, all formats add the region, its speaker (the region leader), and its lag in entries.`,
   flags: clusterFlag,
   async run({ session, flags }) {
@@ -96,10 +97,18 @@ async function fetchStatus(client: Client, options: { endpoint: string; token?: 
   return { endpoint: options.endpoint, status, region }
 }
 
-/** etcdctl's columns, plus a fast path column if any member has it enabled. */
+/** etcdctl's columns, plus those of early commit and the fast path, unless all members have the defaults. */
 function statusTable(found: readonly EndpointStatus[]): { headers: string[]; rows: string[][] } {
-  if (found.every(({ status }) => status.fastPath === undefined)) return { headers, rows: found.map(cells) }
-  return { headers: [...headers, 'Fast Path'], rows: found.map((each) => [...cells(each), fastPathText(each.status)]) }
+  if (found.every(({ status }) => status.earlyCommit === undefined && status.fastPath === undefined))
+    return { headers, rows: found.map(cells) }
+  const rows = found.map((each) => [...cells(each), fastPathText(each.status), earlyCommitText(each.status)])
+  return { headers: [...headers, 'Fast Path', 'Early Commit'], rows }
+}
+
+/** A member with the default flags reports nothing, and neither does one of release 0.8 or etcd. */
+function earlyCommitText({ earlyCommit }: StatusResponse): string {
+  if (earlyCommit === undefined) return 'default'
+  return earlyCommit.enabled ? 'on' : 'off'
 }
 
 function fastPathText({ fastPath }: StatusResponse): string {
@@ -145,7 +154,7 @@ function unusedPercent({ dbSize, dbSizeInUse }: StatusResponse): number {
 }
 
 function statusJson({ endpoint, status, region }: EndpointStatus): Json {
-  const { downgradeInfo, fastPath } = status
+  const { downgradeInfo, earlyCommit, fastPath } = status
   const fields = omitZeroValues({
     header: headerJson(status.header),
     version: status.version,
@@ -161,6 +170,7 @@ function statusJson({ endpoint, status, region }: EndpointStatus): Json {
     dbSizeQuota: status.dbSizeQuota,
     downgradeInfo:
       downgradeInfo && omitZeroValues({ enabled: downgradeInfo.enabled, targetVersion: downgradeInfo.targetVersion }),
+    earlyCommit: earlyCommit && { enabled: earlyCommit.enabled },
     fastPath: fastPath && { open: fastPath.open, reason: fastPath.reason },
   })
   return { Endpoint: endpoint, Status: fields, ...(region && { Region: { ...region } }) }

@@ -25,7 +25,8 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
     ],
   },
   features: {
-    'fast-path': ['bench -- --nodes 3 --only fast-path --seconds 2'],
+    'early-commit': ['bench -- --nodes 3 --only early-commit --seconds 2'],
+    'fast-path': ['bench -- --nodes 5 --only fast-path --seconds 2'],
     regions: ['bench -- --only regions --seconds 6'],
     migration: ['bench -- replica'],
     costs: goClient('cost --no-etcd --pairs 3'),

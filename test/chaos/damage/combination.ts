@@ -125,7 +125,7 @@ async function run(
   const { profile, faults, forgets } = schedule
   const args = [
     `--auto-repair=${autoRepair}`,
-    `--enable-fast-path=${profile.fastPath > 0}`,
+    ...(profile.fastPath > 0 ? ['--enable-fast-path'] : []),
     '--fast-path-min-round-trip=0',
   ]
   await using cluster = await server.startCluster({ members: profile.members, proxied: true, args })

@@ -1,9 +1,8 @@
-/** The cluster under test: three members with mutual TLS, authentication and early commit, whose addresses never change. */
+/** The cluster under test: three members with mutual TLS and authentication, whose addresses never change. */
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { replaceFile } from '../../support/certificates.ts'
 import { type ClusterMember, type ClusterOptions, TestCluster } from '../../support/cluster.ts'
-import { earlyCommitFlags } from '../../support/fast-path.ts'
 import { LongLink } from '../../support/long-link.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { agedClockEnv, agedClockUrl, createAgedMembers } from './age.ts'
@@ -60,7 +59,7 @@ export async function startSite(scope: Scope, processes: Processes, { isAged, da
   const cluster = scope.use(
     await TestCluster.create({
       tls,
-      args: [...args, ...earlyCommitFlags],
+      args,
       proxied: true,
       env: { ...memberEnv(isAged, preload), KEELSON_TEST_HARDSHIP: directory },
       supervisor: processes.supervisor(),

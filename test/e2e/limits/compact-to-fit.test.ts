@@ -10,7 +10,6 @@ import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } fr
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { earlyCommitFlags } from '../../support/fast-path.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
@@ -108,11 +107,7 @@ const loads: Readonly<
   'values of an eighth of the quota': [4 * MiB, { valueBytes: 512 * KiB }],
   'keys that come and go': [MiB, { valueBytes: 400, keysPerWrite: 30, isQueue: true }],
   'a burst of 500 writers': [2 * MiB, { valueBytes: 32 * KiB, writers: 500 }],
-  'early commit and a retention': [
-    2 * MiB,
-    { valueBytes: 64 * KiB },
-    [...earlyCommitFlags, '--auto-compaction-retention=3s'],
-  ],
+  'a retention': [2 * MiB, { valueBytes: 64 * KiB }, ['--auto-compaction-retention=3s']],
 }
 for (const [name, [quotaBytes, load, more = []]] of Object.entries(loads)) {
   test(`no write fails with ${name}`, full, async () => {

@@ -32,6 +32,7 @@ function nonZeroMetrics(page: string): Set<string> {
 
 const noPartOf = 'a part of etcd that does not exist here'
 const onlyOthers = 'needs other members: the test of three members asks for it'
+const onlyEarly = 'needs a follower: early-commit-flags.test.ts asks for it'
 const onlyFast = 'needs other members and --enable-fast-path: fast-path.test.ts asks for it'
 const onlyRegions = 'needs --enable-c-raft'
 const onlyQuotas = 'needs a quota: quotas.test.ts checks it'
@@ -161,6 +162,8 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   auditRejected: onlyAudit,
   auditQueueBytes: onlyAudit,
   auditFailing: onlyAudit,
+  earlyCommits: onlyEarly,
+  directReads: onlyEarly,
   fastOpen: onlyFast,
   fastClosed: onlyFast,
   fastProposals: onlyFast,

@@ -1,6 +1,8 @@
 /**
  * Follows the fast path through one cluster's lifetime: enabled member by member, through faults, a membership change
  * and a downgrade, then disabled. All writes go to one key, whose version counts the writes that took effect.
+ *
+ * Early commit is off, because it would keep the fast path closed while there are three voters.
  */
 
 import assert from 'node:assert/strict'
@@ -10,7 +12,7 @@ import { methods } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { clusterFastCommits, fastCommits, waitForFastPathOpen } from '../../support/fast-path.ts'
+import { countCommits, waitForFastPathOpen } from '../../support/fast-path.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
@@ -28,7 +30,7 @@ async function restart(member: ClusterMember, enabled: boolean, ...more: string[
 }
 
 test('the fast path', async (t) => {
-  await using cluster = await startCluster({ proxied: true })
+  await using cluster = await startCluster({ proxied: true, args: ['--early-commit=false'] })
   // With this latency, fast votes arrive well before append responses.
   cluster.setLatency(10)
   const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)]
@@ -46,9 +48,9 @@ test('the fast path', async (t) => {
   const writeFast = (): Promise<true> =>
     eventually('a fast commit', async () => {
       await transferLeadershipTo(cluster, a)
-      const before = await clusterFastCommits(cluster)
+      const before = await countCommits('fast', cluster.running)
       await write(b)
-      return (await clusterFastCommits(cluster)) > before || undefined
+      return (await countCommits('fast', cluster.running)) > before || undefined
     })
   const untilClosed = (reason: string): Promise<true> =>
     eventually(reason, async () => {
@@ -91,23 +93,6 @@ test('the fast path', async (t) => {
     })
   })
 
-  await t.test('with three voters, commits at the follower, and the other members serve nothing stale', async () => {
-    const observed = await eventually('a revoke and two writes that are committed early', async () => {
-      await writeFast()
-      const { id } = await a.client.call(methods.leaseGrant, { ttl: 600 })
-      const before = await fastCommits(b)
-      await b.client.call(methods.leaseRevoke, { id })
-      const { ttl } = await a.client.call(methods.leaseTimeToLive, { id })
-      const values: string[] = []
-      for (const [i, reader] of [a, c].entries()) {
-        await b.client.put('early', String(i))
-        values.push(String((await reader.client.call(methods.range, { key: 'early' })).kvs[0]?.value))
-      }
-      return (await fastCommits(b)) >= before + 3 ? { ttl, values } : undefined
-    })
-    assert.deepEqual(observed, { ttl: -1, values: ['0', '1'] })
-  })
-
   await t.test(
     "with four voters, recovers from the slots an entry that was only in the leader's log, after all members are killed",
     async () => {
@@ -118,12 +103,12 @@ test('the fast path', async (t) => {
         cluster.heal()
         await writeFast()
         await waitForFastPathOpen(cluster)
-        const before = await fastCommits(a)
+        const before = await countCommits('fast', [a])
         for (const follower of followers) cluster.cut(a, follower)
         const tried = `unacknowledged/${writes.sent}`
         // This put never completes, because the leader cannot send the commit index.
         void Promise.allSettled([b.client.put(tried, '')])
-        await eventually('votes', async () => (await fastCommits(a)) > before || undefined, 1_000)
+        await eventually('votes', async () => (await countCommits('fast', [a])) > before || undefined, 1_000)
         const slots = await Promise.all(followers.map((follower) => sample(follower, 'keelson_fast_slots')))
         return slots.includes(0) ? undefined : tried
       })

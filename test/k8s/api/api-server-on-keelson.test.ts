@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test'
 import { methods } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { clusterFastCommits } from '../../support/fast-path.ts'
+import { countCommits } from '../../support/fast-path.ts'
 import { ApiServerStore } from '../../support/kubernetes/api-server-store.ts'
 import { ConfigMaps, numbered } from '../../support/kubernetes/config-maps.ts'
 import { ControlPlane, full, skip } from '../../support/kubernetes/control-plane.ts'
@@ -77,7 +77,7 @@ test(`${many} ConfigMaps: kubectl lists them with and without paging, and a watc
   assert.deepEqual(await listed('--chunk-size=0'), all)
   await eventually('the watch has seen them', () => (seen.length >= many ? true : undefined))
   assert.deepEqual(seen.toSorted(), all)
-  assert.ok((await clusterFastCommits(parts().store.cluster)) > 0, 'followers committed writes early')
+  assert.ok((await countCommits('early', parts().store.cluster.running)) > 0, 'followers committed writes early')
 })
 
 test('the API server compacts, and reports old versions as gone', { skip }, async () => {

@@ -1,12 +1,8 @@
 /** Server features that a chart upgrade enables and disables. */
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { parse } from 'yaml'
 import { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
-import { chartFolder } from '../../support/kubernetes/chart.ts'
 import { skipLong as skip } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -38,16 +34,12 @@ async function writeAtEachMember(): Promise<void> {
   }
 }
 
-async function commitsFast(members: number): Promise<void> {
+async function waitForCommit(metric: 'keelson_early_commits_total' | 'keelson_fast_commits_total'): Promise<void> {
   await release.rolledOut()
-  await eventually(
-    `the fast path is open on ${members} members`,
-    async () => (await total('keelson_fast_open')) === members || undefined,
-  )
-  await eventually('a write commits by fast votes', async () => {
-    const before = await total('keelson_fast_commits_total')
+  await eventually(`a write raises ${metric}`, async () => {
+    const before = await total(metric)
     await writeAtEachMember()
-    return (await total('keelson_fast_commits_total')) > before || undefined
+    return (await total(metric)) > before || undefined
   })
 }
 
@@ -55,33 +47,23 @@ async function consoleStatus(): Promise<number> {
   return (await fetch(`http://${await release.endpoint()}/ui/`)).status
 }
 
-test('the fast path is enabled, survives scaling, is limited to early commit as in the examples, and is disabled', {
+test('early commit is the default, the fast path opens with five voters, and one flag turns both off', {
   skip,
 }, async () => {
   await release.install('controller.replicas=1,minReadySeconds=1,probes.startup.periodSeconds=2')
-  await release.rolledOut()
-  await writeAtEachMember()
-  assert.equal(await total('keelson_fast_open'), 0)
+  await waitForCommit('keelson_early_commits_total')
   await release.upgrade('extraFlags.enable-fast-path=true,extraFlags.fast-path-min-round-trip=0s')
-  await commitsFast(3)
-  for (const members of [5, 3]) {
-    await release.plane.scale(members)
-    await commitsFast(members)
-  }
-  const example = parse(await readFile(join(chartFolder, 'examples/production.yaml'), 'utf8'))
-  await release.upgrade(...Object.entries(example.extraFlags).map(([flag, value]) => `extraFlags.${flag}=${value}`))
-  await commitsFast(3)
+  await waitForCommit('keelson_early_commits_total')
+  assert.equal(await total('keelson_fast_open'), 0)
   await release.plane.scale(5)
-  await release.rolledOut()
-  await eventually('the fast path is closed', async () => (await total('keelson_fast_open')) === 0 || undefined)
-  await writeAtEachMember()
-  assert.equal(await total('keelson_fast_votes_total{result="cast"}'), 0)
+  await waitForCommit('keelson_fast_commits_total')
   await release.plane.scale(3)
-  await commitsFast(3)
+  await waitForCommit('keelson_early_commits_total')
   await release.upgrade('extraFlags.enable-fast-path=false')
   await release.rolledOut()
   await writeAtEachMember()
-  assert.deepEqual([await total('keelson_fast_open'), await total('keelson_fast_commits_total')], [0, 0])
+  for (const metric of ['keelson_fast_open', 'keelson_fast_commits_total', 'keelson_early_commits_total'])
+    assert.equal(await total(metric), 0, metric)
   await using client = new Client({ endpoints: [await release.endpoint()] })
   const { kvs } = await client.kv.get('written/', { prefix: true })
   assert.deepEqual(

@@ -86,6 +86,11 @@ test('a write outside the leading region takes 2 cross-region hops with 3 region
   assert.deepEqual([hops(3, false), hops(3, true), hops(5, false), hops(5, true)], [2, 2, 4, 3])
 })
 
+test('without early commit, a write outside the leading region takes 4 cross-region hops with 3 regions', () => {
+  const { world, proposer } = settled({ regions: 3, members: 1, fast: false }, 1, { earlyCommit: false })
+  assert.equal(Math.floor(timeWrite(world, proposer) / betweenRegionsMs), 4)
+})
+
 test('a write leaves its region after one local hop, where a local fast path would take two and a sync', () => {
   const { world, proposer } = settled(threeByThree)
   const sent: string[] = []

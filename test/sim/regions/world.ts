@@ -63,6 +63,7 @@ export class World {
     this.settings = {
       initialTopology: '',
       fastPath: fast ? { window: 16, maxEntryBytes: 64, maxInflight: 8, maxPending: 8, idOf: String } : undefined,
+      earlyCommit: true,
       localElectionTicks: 5,
       globalHeartbeatTicks: 2,
       globalElectionTicks: 25,

@@ -148,6 +148,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       status: () => ({
         version: '3.7.1',
         storageVersion: '3.7.0',
+        earlyCommit: true,
         dbSize: 4096,
         dbSizeInUse: 2048,
         dbSizeQuota: 2 ** 31,

@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { replaceFile, TestCa, writePair } from '../certificates.ts'
 import type { TestCluster } from '../cluster.ts'
 import { startCluster } from '../cluster.ts'
-import { earlyCommitFlags } from '../fast-path.ts'
 import { freePorts } from '../free-port.ts'
 import { temporaryDirectory } from '../temporary-directory.ts'
 import { programsFolder } from './control-plane.ts'
@@ -42,7 +41,7 @@ export async function programsWithStore(
   return folder
 }
 
-/** Three members that serve an API server over mutual TLS and with early commit, as in production. Tests use a second, plaintext port. */
+/** Three members that serve an API server over mutual TLS, as in production. Tests use a second, plaintext port. */
 export class ApiServerStore implements AsyncDisposable {
   readonly cluster: TestCluster
   /** The directory of binaries for `up.sh`. */
@@ -65,13 +64,7 @@ export class ApiServerStore implements AsyncDisposable {
     const secured = (await freePorts(3)).map((port) => `https://127.0.0.1:${port}`)
     const cluster = await startCluster({
       members: secured.length,
-      args: [
-        '--client-cert-auth',
-        `--trusted-ca-file=${ca}`,
-        `--cert-file=${server.cert}`,
-        `--key-file=${server.key}`,
-        ...earlyCommitFlags,
-      ],
+      args: ['--client-cert-auth', `--trusted-ca-file=${ca}`, `--cert-file=${server.cert}`, `--key-file=${server.key}`],
       prepare: ({ members }) => {
         for (const [i, member] of members.entries()) {
           member.args = [...member.args, `--listen-client-urls=http://${member.endpoint},${secured[i]}`]

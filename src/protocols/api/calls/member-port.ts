@@ -209,6 +209,7 @@ export interface StatusInfo {
   readonly raftAppliedIndex: number
   readonly isLearner: boolean
   readonly errors: readonly string[]
+  readonly earlyCommit: boolean
   /** Undefined without `--enable-fast-path`. `reason` says why it is closed. */
   readonly fastPath?: { readonly open: boolean; readonly reason: string } | undefined
   readonly origin?: Origin | undefined

@@ -42,6 +42,7 @@ test('status is served from local state', async () => {
     dbSizeQuota: 2 ** 31,
     downgradeInfo: { enabled: false, targetVersion: '' },
     fastPath: undefined,
+    earlyCommit: undefined,
     origin: undefined,
   })
 })

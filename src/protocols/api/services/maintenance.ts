@@ -96,10 +96,12 @@ function alarmMember({ memberId, alarm }: Alarm): { readonly memberId: bigint; r
 }
 
 export function statusResponse(backend: MemberPort, withOrigin = false): StatusResponseInit {
-  const { downgrade, origin, ...status } = backend.maintenance.status()
+  const { downgrade, origin, earlyCommit, ...status } = backend.maintenance.status()
   // Every user may call Status, and the name of a backup tells where the others are.
   const shown = withOrigin && origin !== undefined && { origin: { ...origin, source: '' } }
-  return { header: header(backend), ...status, downgradeInfo: downgrade, ...shown }
+  const isDefault = earlyCommit && status.fastPath === undefined
+  const commit = (withOrigin || !isDefault) && { earlyCommit: { enabled: earlyCommit } }
+  return { header: header(backend), ...status, downgradeInfo: downgrade, ...shown, ...commit }
 }
 
 /**

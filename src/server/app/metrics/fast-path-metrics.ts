@@ -1,9 +1,13 @@
-/** Copies the fast path's counters into the metrics. Called on each scrape. */
+/** Copies the counters of early commit and of the fast path into the metrics. Called on each scrape. */
 
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import type { Member } from '../../member/member.ts'
 
 export function refreshFastPathMetrics(metrics: Metrics, { consensus, maintenance }: Member): void {
+  const { commits, directReads } = consensus.earlyCommitStatus()
+  metrics.earlyCommitEnabled.value = Number(maintenance.hasEarlyCommit)
+  metrics.earlyCommits.value = commits
+  metrics.directReads.value = directReads
   const { counters, slots } = consensus.fastStatus()
   metrics.fastOpen.value = Number(maintenance.fastPath()?.open ?? false)
   metrics.fastSlots.value = slots

@@ -50,7 +50,7 @@ export function createMixedFlagsWarner(
       logger.warn('the fast path stays closed: a member runs without --enable-fast-path', {
         'enabled-on': hexId(enabled ? memberId : from),
         'not-enabled-on': hexId(enabled ? from : memberId),
-        advice: 'set the flag on all members or on none; until then, writes take the classic path',
+        advice: 'set the flag on all members or on none. Early commit does not depend on it',
       })
     }
   }

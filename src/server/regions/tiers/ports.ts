@@ -106,6 +106,8 @@ export interface TierSettings {
   readonly stallTicks: number
   /** Applies to the global group. The local group needs no fast path, because only its leader proposes. */
   readonly fastPath: RaftConfig['fastPath']
+  /** Whether this member sends decisive appends while it leads the global group. */
+  readonly earlyCommit: boolean
   readonly batchEntriesMax: number
   readonly batchBytesMax: number
   readonly batchIntervalMs: number

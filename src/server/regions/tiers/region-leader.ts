@@ -283,7 +283,7 @@ export class RegionLeader {
   /** Keeps appends in order. The follower would reject an append that overtook a decisive append still held here. */
   #sendAppend(append: Message): void {
     if (this.#earlyCommitLeader?.trySkip(append)) return
-    const decisive = this.#earlyCommitLeader?.tryOffer(append) ?? false
+    const decisive = this.#settings.earlyCommit && (this.#earlyCommitLeader?.tryOffer(append) ?? false)
     if (!decisive && this.#heldAppends === 0) {
       this.#send(append)
       return
