@@ -25,7 +25,8 @@ test('an undo is refused if the store has filled up since its preview, and then 
   await tab.sees('is applied as 10, one after another')
   for (let i = 0; i < 25; i++) await client.put(`/other/${i}`, 'x'.repeat(valueBytes))
   await tab.click('Apply 30 changes')
-  await tab.sees(new RegExp(`Nothing was written.*--from-snapshot revert-\\d+.db --to-revision ${revision} /app/`, 's'))
+  await tab.sees('Nothing was written, because the store has grown')
+  await tab.sees(new RegExp(`--from-snapshot revert-\\d+.db --to-revision ${revision} /app/`, 's'))
   await tab.page.reload()
   await undo()
   await tab.sees('Save a snapshot now')
@@ -59,7 +60,7 @@ test('an import and an undo skip a leased key, unless the user includes it', {
   await tab.go('keys//app/')
   await tab.click('Restore')
   await tab.submit('Preview', { Revision: '2' })
-  await tab.sees(/This skips 1 key with a live lease.*To include such keys/)
+  await tab.sees('This skips 1 key with a live lease')
   await tab.click('Close', tab.dialog)
 
   await tab.go('changes/')

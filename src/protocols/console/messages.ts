@@ -390,6 +390,8 @@ export interface ChangedRevision {
   readonly count: Int64
   /** The longest prefix that all changed keys share. */
   readonly common_prefix?: Base64
+  /** True if the revision also changed keys that the filters or the user's permissions leave out. */
+  readonly partial?: boolean
 }
 
 export interface ChangesResponse extends ResponseWithHeader {
@@ -442,6 +444,8 @@ export type Edit =
         readonly from?: Base64
         /** If true, the edit covers only the keys that the revision after `revision` changed. */
         readonly undo?: boolean
+        /** If true, the edit covers the keys that the user may read, instead of requiring the whole prefix. */
+        readonly readable_only?: boolean
         /** The `growth` of the previous batch's preview. */
         readonly earlier_growth?: object | undefined
         /** The `growth` of the last preview. If it is a hazard by now, the member writes nothing, and returns `hazard`. */
@@ -457,6 +461,9 @@ export interface Move {
   readonly to: Base64
   /** True if both are prefixes. */
   readonly prefix?: boolean
+  /** If true, the edit covers as many keys as fit in one transaction, starting at the source key `start`. */
+  readonly batched?: boolean
+  readonly start?: Base64
 }
 
 export interface KeyChange {
@@ -480,7 +487,7 @@ export interface EditResponse extends ResponseWithHeader {
   readonly changes?: readonly KeyChange[]
   readonly unchanged?: Int64
   readonly digest: string
-  /** The `from` of a batched revert's next batch. Absent in the last batch. */
+  /** The first key of a batched edit's next batch. Absent in the last batch. */
   readonly next?: Base64
   /** What a revert adds to the store, up to this batch. */
   readonly growth?: object

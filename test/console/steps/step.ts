@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
-import { type Client, op } from '../../../src/client/index.ts'
-import type { Tab } from '../../support/browser.ts'
+import type { TestContext } from 'node:test'
+import { Client, op } from '../../../src/client/index.ts'
+import { Tab } from '../../support/browser.ts'
 import type { TestCluster } from '../../support/cluster.ts'
+import { LoggedProcess } from '../../support/logged-process.ts'
+import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 
 /** Keyed by test name. */
 export type Steps = Readonly<
@@ -34,4 +37,22 @@ export async function runStep(tab: Tab, step: () => Promise<void>): Promise<void
     throw new Error(`${cause}\nThe page shows: ${shown.replace(/\s+/g, ' ').slice(-1500)}${reload}`, { cause })
   })
   assert.deepEqual(tab.faults.splice(0), [])
+}
+
+/**
+ * Runs the steps in order, as subtests that share one tab.
+ * @param base the page's address up to `/ui/`, without the scheme
+ */
+export async function runSteps(t: TestContext, cluster: TestCluster, base: string, steps: Steps): Promise<void> {
+  await using tab = await Tab.open(base)
+  await using client = new Client({ endpoints: cluster.endpoints, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  for (const [name, step] of Object.entries(steps))
+    await t.test(name, () => runStep(tab, () => step({ tab, client, cluster })))
+}
+
+/** Starts `keelsonctl console`. `base` is for `runSteps`. */
+export async function startConsoleProxy(endpoints: readonly string[]): Promise<AsyncDisposable & { base: string }> {
+  const proxy = new LoggedProcess([process.execPath, keelsonctlProgram, `--endpoints=${endpoints}`, 'console'])
+  const [url = ''] = await proxy.killOnFailure(proxy.takeStdout(1))
+  return Object.assign(proxy, { base: url.replace(/^http:\/\/|\/$/g, '') })
 }

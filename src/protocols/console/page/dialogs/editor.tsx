@@ -1,5 +1,6 @@
 /** Edits one key with compare-and-set. On a conflict, both versions are shown and the draft is kept. */
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
+import { errorTable } from '../../../../base/errors.ts'
 import {
   type Bytes,
   encodeText,
@@ -7,23 +8,30 @@ import {
   parseEscaped,
   tryDecodePrintable,
 } from '../../../../operations/key-files/bytes.ts'
+import type { Pair } from '../../../../operations/key-files/key-files.ts'
+import type { Int64 } from '../../messages.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
-import { compareAndSet, type KeyValue, parseLeaseId } from '../server/etcd.ts'
+import { compareAndSet, hasLeaseEnded, type KeyValue, parseLeaseId } from '../server/etcd.ts'
+import { UnknownOutcome, type WriteContext, writeOnce } from '../server/outcome.ts'
 import { Comparison } from '../ui/comparison.tsx'
-import { Dialog, FormDialog } from '../ui/dialog.tsx'
-import { Checkbox, Field, type FormValues } from '../ui/form.tsx'
+import { Dialog, type DialogWork, FormDialog } from '../ui/dialog.tsx'
+import { Checkbox, Field } from '../ui/form.tsx'
 import { Button, KeyText, keyUrl, Notice } from '../ui/parts.tsx'
+import { useWriteStatus } from '../ui/write-status.tsx'
 
 interface EditorProps {
   readonly kv?: KeyValue
   readonly prefix?: Bytes
 }
 
+/** Why the last attempt saved nothing. The next attempt overrides it. */
 interface Conflict {
   readonly key: Bytes
   /** Undefined if the key was deleted. */
   readonly found: KeyValue | undefined
+  /** True if the lease that the key had has expired or been revoked, which deleted the key. */
+  readonly isLeaseGone: boolean
 }
 
 /**
@@ -50,55 +58,118 @@ function useDraft(original: Bytes) {
   return { text, setText, escaped, reformatted, jsonError, value: text === initial ? original : edited }
 }
 
-function BothVersions({ found, mine }: { found: KeyValue | undefined; mine: Bytes }) {
-  return (
-    <>
-      <div role="alert">
-        <Notice tone="warn">
-          Not saved: another client {found ? 'wrote' : 'deleted'} this key first. Take what you need from their version,
-          then save again.
-        </Notice>
-      </div>
-      <Comparison
-        before={{ title: `Theirs, ${found ? `revision ${found.modRevision}` : 'deleted'}`, value: found?.value ?? '' }}
-        after={{ title: 'Yours', value: mine }}
-      />
-    </>
-  )
+/** Returns the explanation of a conflict, and the name of the button that saves despite it. */
+function describeConflict({ found, isLeaseGone }: Conflict, isNew: boolean): { text: string; action: string } {
+  if (isLeaseGone) {
+    const text =
+      "this key's lease has ended, which deleted the key. You can save it without a lease, and it then never expires."
+    return { text, action: 'Save without a lease' }
+  }
+  if (isNew && found)
+    return { text: 'this key already exists. Choose another name, or overwrite it.', action: 'Overwrite' }
+  return {
+    text: `another client ${found ? 'wrote' : 'deleted'} this key first. Take what you need from their version, then save again.`,
+    action: 'Save over theirs',
+  }
+}
+
+/** Writes the value if the key is still as `seen`. Otherwise returns the key's state. */
+async function save(
+  pair: Pair & { lease: Int64 | undefined },
+  seen: KeyValue | undefined,
+  unconfirmed: readonly Bytes[],
+  context: WriteContext,
+): Promise<{ found: KeyValue | undefined } | undefined> {
+  let found: KeyValue | undefined
+  const send = async () => {
+    const result = await compareAndSet(pair, seen?.modRevision ?? 0)
+    found = result.found
+    return result.succeeded
+  }
+  const holds = (value: Bytes) => found?.value === value && found.lease === pair.lease
+  if (await writeOnce({ send, isInEffect: async () => holds(pair.value) }, context)) return undefined
+  // The user's own earlier draft is no conflict.
+  return unconfirmed.some(holds) ? save(pair, found, [], context) : { found }
 }
 
 function EditorForm({ kv, prefix = '' }: EditorProps) {
   const original = kv?.value ?? ''
   const { text, setText, escaped, reformatted, jsonError, value } = useDraft(original)
-  const [conflict, setConflict] = useState<Conflict>()
-  const work = async (fields: FormValues) => {
+  const [key, setKey] = useState(kv?.key ?? prefix)
+  const [lastConflict, setConflict] = useState<Conflict>()
+  const conflict = lastConflict?.key === key ? lastConflict : undefined
+  const [isFolderNameQuestioned, setFolderNameQuestioned] = useState(false)
+  /** The values of earlier attempts whose outcome is unknown. */
+  const unconfirmed = useRef<Bytes[]>([]).current
+  const { status, run } = useWriteStatus()
+  const isFolderName = kv === undefined && key.endsWith('/')
+  const work: DialogWork = async (fields, closed) => {
     if (jsonError !== undefined && fields('invalid') === '')
       throw new Error('Not saved, because the value was not valid JSON.')
-    const key = kv?.key ?? parseEscaped(fields('key'))
-    const seen = conflict?.key === key ? conflict.found : kv
-    const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : (seen ?? kv)?.lease
-    const { succeeded, found } = await compareAndSet({ key, value, lease }, seen?.modRevision ?? 0)
-    if (!succeeded) return void setConflict({ key, found })
-    location.assign(keyUrl(key))
-    return 'Saved.'
+    if (isFolderName && fields('folder') === '') {
+      setFolderNameQuestioned(true)
+      throw new Error(`Not saved, because "${escapeBytes(key)}" names a folder. Add the key's name after the last "/".`)
+    }
+    const seen = conflict ? conflict.found : kv
+    const keptLease = conflict?.isLeaseGone ? undefined : (seen ?? kv)?.lease
+    const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : keptLease
+    const rejection = await run(closed, (context) => save({ key, value, lease }, seen, unconfirmed, context)).catch(
+      (error: Error) => {
+        if (error instanceof UnknownOutcome) unconfirmed.push(value)
+        // The key was already deleted, and its lease has ended since.
+        if (kv !== undefined && error.message.endsWith(errorTable.LeaseNotFound.text)) return { found: undefined }
+        throw error
+      },
+    )
+    if (rejection === undefined) {
+      if (!closed.aborted) location.assign(keyUrl(key))
+      return 'Saved.'
+    }
+    const { found } = rejection
+    const isLeaseGone = found === undefined && kv?.lease !== undefined && (await hasLeaseEnded(kv.lease))
+    setConflict({ key, found, isLeaseGone })
+    return undefined
+  }
+  const explanation = conflict && describeConflict(conflict, kv === undefined)
+  const onInput = ({ target }: Event) => {
+    if (target instanceof HTMLInputElement && target.name === 'key') setKey(parseEscaped(target.value))
   }
   return (
     <FormDialog
       wide
       title={kv ? 'Edit' : 'New key'}
-      action={conflict ? 'Save over theirs' : 'Save'}
+      action={explanation?.action ?? 'Save'}
       work={work}
+      status={
+        status ||
+        (explanation && (
+          <div role="alert">
+            <Notice tone="warn">Not saved: {explanation.text}</Notice>
+          </div>
+        ))
+      }
       closeQuestion={value === original ? undefined : 'Discard your changes?'}
     >
       {kv ? (
         <KeyText bytes={kv.key} />
       ) : (
-        <div class="toolbar">
+        <div class="toolbar" onInput={onInput}>
           <Field label="Key" name="key" initial={escapeBytes(prefix)} required />
           <Field label="Lease" name="lease" placeholder="none" />
         </div>
       )}
-      {conflict && <BothVersions found={conflict.found} mine={value} />}
+      {isFolderName && isFolderNameQuestioned && (
+        <Checkbox name="folder">Save it although it is named like a folder</Checkbox>
+      )}
+      {conflict && !conflict.isLeaseGone && (
+        <Comparison
+          before={{
+            title: `${kv ? 'Theirs' : 'Existing'}, ${conflict.found ? `revision ${conflict.found.modRevision}` : 'deleted'}`,
+            value: conflict.found?.value ?? '',
+          }}
+          after={{ title: 'Yours', value }}
+        />
+      )}
       <label class="field">
         {escaped ? 'Value, with \\xNN for each byte that is not visible text' : 'Value'}
         <textarea

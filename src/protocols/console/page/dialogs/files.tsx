@@ -7,7 +7,7 @@ import { keyFileLimits, type Pair, readKeyFile, writeKeyFile } from '../../../..
 import { formatQuantity } from '../formats/units.ts'
 import { range, readPages, type Selection } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
-import { FormDialog } from '../ui/dialog.tsx'
+import { type DialogWork, FormDialog } from '../ui/dialog.tsx'
 import { download } from '../ui/download.ts'
 import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -18,7 +18,7 @@ import { SelectionText } from './selection.tsx'
 
 export function Import() {
   const input = useRef<HTMLInputElement>(null)
-  const work = async (fields: FormValues) => {
+  const work: DialogWork = async (fields, closed) => {
     const file = input.current?.files?.[0]
     if (file === undefined) throw new Error('Choose a file first.')
     if (file.size > keyFileLimits.bytesMax)
@@ -38,12 +38,15 @@ export function Import() {
     const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
-    return preview({
-      title: `Import ${formatQuantity(pairs.length, 'key')}`,
-      name: prefix || 'import',
-      edits,
-      leasedKeys: all.length - pairs.length,
-    })
+    const skipped = all.length - pairs.length
+    const omission =
+      skipped > 0 &&
+      `This skips ${formatQuantity(skipped, 'key')} that had a lease, and would never expire here. To include such keys, start again, and select that option before the preview.`
+    return preview(
+      `Import ${formatQuantity(pairs.length, 'key')}`,
+      { name: prefix || 'import', edits, omission },
+      closed,
+    )
   }
   return (
     <FormDialog title="Import" action="Preview" work={work}>

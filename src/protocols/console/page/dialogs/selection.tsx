@@ -1,16 +1,17 @@
 /** Dialogs that work on either a key or a prefix: restore, copy, rename and delete. */
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { deleteIfUnchanged, range, type Selection } from '../server/etcd.ts'
-import { Dialog, FormDialog } from '../ui/dialog.tsx'
-import { Checkbox, Field, type FormValues } from '../ui/form.tsx'
-import { Loaded, useLoad } from '../ui/load.tsx'
-import { KeyText, keyUrl } from '../ui/parts.tsx'
+import { writeOnce } from '../server/outcome.ts'
+import { type DialogWork, FormDialog } from '../ui/dialog.tsx'
+import { Field } from '../ui/form.tsx'
+import { folderUrl, KeyText, keyUrl } from '../ui/parts.tsx'
 import { PreviewDialog } from '../ui/preview-dialog.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
+import { useWriteStatus } from '../ui/write-status.tsx'
 import { confirmationText, preview } from './preview.tsx'
 
 export function SelectionText({ selection: { key, prefix } }: { selection: Selection }) {
@@ -26,17 +27,10 @@ export function SelectionText({ selection: { key, prefix } }: { selection: Selec
 export function Restore({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const { key, prefix } = selection
   const [chosen, setChosen] = useState(revision)
-  const work = (fields: FormValues) => {
-    const revert = {
-      key: btoa(key),
-      prefix,
-      revision: fields('revision'),
-      drop_ended_leases: fields('ended') !== '',
-      include_leased: fields('leased') !== '',
-      batched: true,
-    }
+  const work: DialogWork = (fields, closed) => {
+    const revert = { key: btoa(key), prefix, revision: fields('revision'), batched: true }
     const next = buildPageUrl(prefix ? 'keys' : 'history', key)
-    return preview({ title: `Restore revision ${revert.revision}`, name: key, edits: [{ revert }], next })
+    return preview(`Restore revision ${revert.revision}`, { name: key, edits: [{ revert }], next }, closed)
   }
   return (
     <FormDialog title="Restore" action="Preview" work={work}>
@@ -46,59 +40,27 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
       </p>
       {revision === undefined && <Timeline revision={chosen} onChange={setChosen} />}
       <Field label="Revision" name="revision" type="number" initial={chosen} required />
-      <Checkbox name="ended">Also restore keys whose lease has ended, without a lease</Checkbox>
-      <Checkbox name="leased">Also delete or overwrite keys with a live lease, such as held locks</Checkbox>
     </FormDialog>
   )
 }
 
 /**
- * Like `Restore` for a prefix, but skips the form and opens the preview, which reloads if the restore fails. With
- * `undo`, it restores only the keys that the next revision changed.
+ * Completes a target as `mv` would. A folder stays a folder, so `/src/` to `/src2` means `/src2/`, unless the target ends in
+ * another separator. A key that is moved to a folder keeps its name.
  */
-export function RestorePreview({
-  prefix,
-  revision,
-  undo = false,
-}: {
-  prefix: Bytes
-  revision: number
-  undo?: boolean
-}) {
-  const title = undo ? `Undo revision ${revision + 1}` : `Restore revision ${revision}`
-  const [isIncluded, setIncluded] = useState(false)
-  const revert = {
-    key: btoa(prefix),
-    prefix: true,
-    revision: String(revision),
-    batched: true,
-    undo,
-    include_leased: isIncluded,
-  }
-  const load = useLoad(
-    () => preview({ title, name: prefix, edits: [{ revert }], includeLeased: () => setIncluded(true) }),
-    revert,
-  )
-  // If the member went down during the restore, the reload fails too. The old preview then stays, with its advice.
-  const latest = useRef(load.value)
-  latest.current = load.value ?? latest.current
-  return (
-    latest.current ?? (
-      <Dialog wide title={title}>
-        <Loaded load={load}>{() => null}</Loaded>
-      </Dialog>
-    )
-  )
+function completeTarget({ key, prefix }: Selection, to: Bytes): Bytes {
+  if (prefix) return key.endsWith('/') && !/[/:._-]$/.test(to) ? `${to}/` : to
+  return to.endsWith('/') ? to + key.slice(key.lastIndexOf('/') + 1) : to
 }
 
 export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' | 'Rename' }) {
   const { key, prefix } = selection
-  const work = (fields: FormValues) => {
-    const to = parseEscaped(fields('to'))
-    const move = { from: btoa(key), to: btoa(to), prefix }
-    const next = prefix ? buildPageUrl('keys', to.slice(0, to.lastIndexOf('/') + 1)) : keyUrl(to)
-    if (verb === 'Copy') return preview({ title: verb, name: to, edits: [{ copy: move }], next })
-    return preview({ title: verb, name: key, edits: [{ rename: move }], next })
+  const work: DialogWork = (fields, closed) => {
+    const to = completeTarget(selection, parseEscaped(fields('to')))
+    const move = { from: btoa(key), to: btoa(to), prefix, batched: true }
+    const next = prefix ? folderUrl(to) : keyUrl(to)
+    const plan = verb === 'Copy' ? { name: to, edits: [{ copy: move }] } : { name: key, edits: [{ rename: move }] }
+    return preview(`${verb} ${confirmationText(key)} to ${confirmationText(to)}`, { ...plan, next }, closed)
   }
   return (
     <FormDialog title={verb} action="Preview" work={work}>
@@ -111,14 +73,18 @@ export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' |
 }
 
 export function Delete({ selection }: { selection: Selection }) {
+  const { status, run } = useWriteStatus()
   return (
     <PreviewDialog title="Delete" load={(signal) => range(selection, { keys_only: true, limit: 200 }, signal)}>
       {({ kvs, count, revision, more }) => ({
         title: count === 0 ? 'Delete' : `Delete ${formatQuantity(count, 'key')}`,
         action: count === 0 ? undefined : 'Delete',
         confirm: confirmationText(selection.key),
-        work: async () => {
-          if (await deleteIfUnchanged(selection, revision))
+        status,
+        work: async (_, closed) => {
+          // A repeated deletion succeeds, so only another client's write fails the comparison.
+          const write = { send: () => deleteIfUnchanged(selection, revision), isInEffect: async () => false }
+          if (await run(closed, (context) => writeOnce(write, context)))
             return `Deleted. The previous contents are still available at revision ${revision}.`
           throw new Error(
             'Nothing was deleted, because these keys changed in the meantime. Check the new list, then delete again.',

@@ -2,7 +2,7 @@
 import { RefreshCw, RotateCcw, Undo2 } from 'lucide-preact'
 import { type Bytes, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
-import { RestorePreview } from '../dialogs/selection.tsx'
+import { findFolder, RestoreBefore, Undo } from '../dialogs/undo.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam, type Query } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'
 import { formatTimeInput, parseTimeInput } from '../formats/time-input.ts'
@@ -14,10 +14,12 @@ import { AuthorOf, useAuthors } from '../ui/author.tsx'
 import { Breadcrumbs } from '../ui/breadcrumbs.tsx'
 import { Checkbox, Field, type FormValues, NavigationForm, Select } from '../ui/form.tsx'
 import { Loaded, refresh, useLoad } from '../ui/load.tsx'
+import { Pager } from '../ui/pager.tsx'
 import { Button, Card, Heading, KeyText, WriteBadge } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const periodNames = { hour: 'Last hour', minutes: 'Last 10 minutes', day: 'Last day', all: 'Since the last compaction' }
+const pageLabels = { first: 'Newest changes', previous: 'Newer changes', next: 'Older changes' }
 const periodSeconds = new Map(Object.entries({ hour: 3600, minutes: 600, day: 86_400, all: 0 }))
 
 /** Nodes, controllers and API servers write here every few seconds. */
@@ -27,12 +29,6 @@ const kubernetesLeasePrefixes = ['/registry/leases/', '/registry/masterleases/',
 const laterMinutes = 5
 /** With more keys, a row starts with the number of keys and their folder. */
 const keysListed = 3
-
-/** Returns the deepest folder that contains all keys of the change, but no folder above `path`. */
-function findFolder({ common_prefix }: ChangedRevision, path: Bytes): Bytes {
-  const shared = decodeBase64(common_prefix)
-  return shared.slice(0, Math.max(path.length, shared.lastIndexOf('/') + 1))
-}
 
 /** Each key links to the difference that the revision made. */
 function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folder: Bytes; query: Query }) {
@@ -58,11 +54,19 @@ function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folde
         </li>
       ))}
       {hidden > 0 && <li class="muted">and {formatQuantity(hidden, 'more key')}</li>}
+      {change.partial && <li class="muted">and other keys, which this view leaves out</li>}
     </ul>
   )
 }
 
-function Revisions({ path, query, response }: { path: Bytes; query: Query; response: ChangesResponse }) {
+interface RevisionsProps {
+  readonly path: Bytes
+  readonly query: Query
+  readonly isFirstPage: boolean
+  readonly response: ChangesResponse
+}
+
+function Revisions({ path, query, isFirstPage, response }: RevisionsProps) {
   const { revisions = [], more, compact_revision: compacted } = response
   const authors = useAuthors(revisions.map(({ revision }) => revision))
   const columns = {
@@ -75,34 +79,26 @@ function Revisions({ path, query, response }: { path: Bytes; query: Query; respo
     ...(session().admin && {
       Author: ({ revision }: ChangedRevision) => <AuthorOf revision={revision} load={authors} />,
     }),
-    Actions: (change: ChangedRevision) => {
-      const revision = int64ToNumber(change.revision) - 1
-      return (
-        <>
-          <DialogButton
-            icon={Undo2}
-            opens={<RestorePreview undo prefix={findFolder(change, path)} revision={revision} />}
-          >
-            Undo
-          </DialogButton>
-          <DialogButton icon={RotateCcw} opens={<RestorePreview prefix={path} revision={revision} />}>
-            Restore to before
-          </DialogButton>
-        </>
-      )
-    },
+    Actions: (change: ChangedRevision) => (
+      <>
+        <DialogButton icon={Undo2} opens={<Undo change={change} />}>
+          Undo
+        </DialogButton>
+        <DialogButton icon={RotateCcw} opens={<RestoreBefore change={change} prefix={path} />}>
+          Restore to before
+        </DialogButton>
+      </>
+    ),
   }
   const empty = query['deletes'] ? 'Nothing was deleted in this period.' : 'Nothing changed in this period.'
   return (
     <>
       <Table label="Changes" rows={revisions} columns={columns} empty={empty} />
-      {more && (
-        <div class="more">
-          <a class="button" href={buildPageUrl('changes', path, { ...query, before: revisions.at(-1)?.revision })}>
-            Older changes
-          </a>
-        </div>
-      )}
+      <Pager
+        first={isFirstPage ? undefined : buildPageUrl('changes', path, query)}
+        next={more ? buildPageUrl('changes', path, { ...query, before: revisions.at(-1)?.revision }) : undefined}
+        labels={pageLabels}
+      />
       {!more && compacted && <p class="more muted">Changes up to revision {compacted} are compacted.</p>}
     </>
   )
@@ -186,7 +182,11 @@ export function ChangesScreen({ path, query }: PageLocation) {
         title={<Breadcrumbs path={path} to={(prefix) => buildPageUrl('changes', prefix, filters)} />}
         actions={later}
       >
-        <Loaded load={load}>{(response) => <Revisions path={path} query={filters} response={response} />}</Loaded>
+        <Loaded load={load}>
+          {(response) => (
+            <Revisions path={path} query={filters} isFirstPage={request.before === undefined} response={response} />
+          )}
+        </Loaded>
       </Card>
     </>
   )

@@ -9,6 +9,7 @@ import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeas
 import { hiddenKeysText, leaseWithKeys, loadLease } from '../server/leases.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
+import { Pager } from '../ui/pager.tsx'
 import { Bar, Card, Facts, Heading, KeyLink } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
@@ -73,17 +74,12 @@ function AllLeases({ from }: { from: string }) {
   return (
     <Loaded load={useLoad((signal) => loadPage(from, signal), from, pollMs)}>
       {({ rows, count, next }) => (
-        <Card
-          title={formatQuantity(count, 'lease')}
-          actions={
-            next && (
-              <a class="button" href={buildPageUrl('leases', '', { from: next })}>
-                Next page
-              </a>
-            )
-          }
-        >
+        <Card title={formatQuantity(count, 'lease')}>
           <Table label="Leases" rows={rows} columns={columns} empty="There are no leases." />
+          <Pager
+            first={from === '' ? undefined : buildPageUrl('leases')}
+            next={next && buildPageUrl('leases', '', { from: next })}
+          />
         </Card>
       )}
     </Loaded>

@@ -117,6 +117,10 @@ export async function compareAndSet(pair: Pair & { lease: Int64 | undefined }, m
   return { succeeded, found: responses?.[0]?.response_range?.kvs?.map(decodeKeyValue)[0] }
 }
 
+export async function hasLeaseEnded(id: Int64): Promise<boolean> {
+  return int64ToNumber((await etcd<Lease>('lease/timetolive', { ID: id })).TTL) < 0
+}
+
 /** Deletes the selection, unless one of its keys was written after `revision`. */
 export async function deleteIfUnchanged(selection: Selection, revision: number): Promise<boolean> {
   const { succeeded = false } = await etcd<TxnResponse>('kv/txn', {

@@ -126,6 +126,11 @@ interface FormDialogProps extends DialogProps {
   readonly status?: ComponentChildren
 }
 
+/** After a conflict the button overrides it, which the second half of a double click must not do. */
+function ignoreDoubleClick(event: MouseEvent): void {
+  if (event.detail > 1) event.preventDefault()
+}
+
 export function FormDialog({ action, confirm, work, subject, status, children, ...dialog }: FormDialogProps) {
   const [typed, setTyped] = useState('')
   useLayoutEffect(() => setTyped(''), [subject])
@@ -151,7 +156,9 @@ export function FormDialog({ action, confirm, work, subject, status, children, .
   return (
     <Dialog {...dialog} closeQuestion={busy ? runningQuestion : dialog.closeQuestion}>
       <form class="stack" onSubmit={isReady ? onSubmit : (event) => event.preventDefault()}>
-        {children}
+        <fieldset class="stack" disabled={busy}>
+          {children}
+        </fieldset>
         <div class="stack pinned">
           <Failure error={error} />
           {status}
@@ -171,7 +178,12 @@ export function FormDialog({ action, confirm, work, subject, status, children, .
                   />
                 </label>
               )}
-              <button type="submit" class={`button primary ${destroys ? 'danger' : ''}`} disabled={busy || !isReady}>
+              <button
+                type="submit"
+                class={`button primary ${destroys ? 'danger' : ''}`}
+                disabled={busy || !isReady}
+                onClick={ignoreDoubleClick}
+              >
                 {busy ? 'Working…' : action}
               </button>
             </footer>

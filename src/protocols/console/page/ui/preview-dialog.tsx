@@ -78,6 +78,7 @@ export function PreviewDialog<T>({ title, wide, load, inputs, initial, children 
     <>
       <Failure error={state.error} />
       <footer>
+        {view && <p class="muted">The preview above may be outdated.</p>}
         <Button onClick={previewAgain}>Preview again</Button>
       </footer>
     </>
