@@ -274,5 +274,6 @@ metrics:
     runbookBaseUrl: '' # the URL under which docs/runbooks.md is published
   dashboard:
     enabled: ''
+    uid: '' # set it in each further release that the same Grafana reads
     labels: { grafana_dashboard: '1' }
     annotations: {}

@@ -51,6 +51,26 @@ test('a namespace and a release name give monitors, alerts, the dashboard and on
   }
 })
 
+test('a dashboard UID changes only the UID, the title and the file name, and the notes say when to set it', {
+  skip,
+}, async (t) => {
+  const filesOf = async (...settings: readonly string[]) => {
+    const found = (await render(defaults, stack, ...settings)).find(
+      ({ metadata }) => metadata.name === 'keelson-dashboards',
+    )
+    return Object.entries(at<Record<string, string>>(found, 'data')).map(([name, text]) => [name, JSON.parse(text)])
+  }
+  const [[name, dashboard] = []] = await filesOf()
+  assert.deepEqual([name, dashboard.uid], ['keelson.json', 'keelson'])
+  assert.deepEqual(await filesOf('metrics.dashboard.uid=2'), [
+    ['2.json', { ...dashboard, uid: '2', title: 'Keelson (2)' }],
+  ])
+  await assert.rejects(filesOf('metrics.dashboard.uid=a/b'), /uid is "a\/b".*up to 40 letters/)
+  const notesOf = notesRenderer(testDirectory(t))
+  assert.match(await notesOf(stack), /duplicate UID.*\n.*--set metrics\.dashboard\.uid=/)
+  assert.doesNotMatch(await notesOf(`${stack},metrics.dashboard.uid=staging`), /duplicate UID/)
+})
+
 test('existing peers and labels stay, and no other object changes', { skip }, async () => {
   const own =
     'metrics.serviceMonitor.labels.team=a,metrics.prometheusRule.labels.release=other,commonLabels.release=mine'

@@ -52,6 +52,15 @@ yes
 {{ toJson $peers }}
 {{- end }}
 
+{{/* The UID of the dashboard. Reused values of an older release have none. */}}
+{{- define "keelson.dashboardUid" -}}
+{{- $uid := include "keelson.text" (.Values.metrics.dashboard.uid | default "keelson") -}}
+{{- if not (regexMatch "^[-\\w]{1,40}$" $uid) -}}
+{{- fail (printf "metrics.dashboard.uid is %q, which Grafana rejects: use up to 40 letters, digits, - and _" $uid) -}}
+{{- end -}}
+{{ $uid }}
+{{- end }}
+
 {{/* The lines of the release notes that describe the monitoring, each after a line break. */}}
 {{- define "keelson.monitoringNotes" -}}
 {{- $prometheus := include "keelson.prometheus" . | fromJson -}}
@@ -66,6 +75,9 @@ To connect a Prometheus, upgrade with its namespace and its Helm release name:
 {{- end }}
 {{- if include "keelson.monitoring" (dict "root" . "part" "dashboard") }}
 Dashboard: the ConfigMap {{ include "keelson.fullname" . }}-dashboards, for Grafana's sidecar.
+{{- if eq (include "keelson.dashboardUid" .) "keelson" }} If another release gives the same Grafana this dashboard, the duplicate UID can stop Grafana's updates:
+  add --set metrics.dashboard.uid=NAME, or --set metrics.dashboard.enabled=false, because one dashboard shows all releases.
+{{- end }}
 {{- end }}
 {{- if include "keelson.monitoring" (dict "root" . "part" "prometheusRule") }}
 Alerts: kubectl -n {{ .Release.Namespace }} get prometheusrules

@@ -1,7 +1,13 @@
 {{- with .Values.metrics.dashboard }}
 {{- if include "keelson.monitoring" (dict "root" $ "part" "dashboard") }}
-{{- if not ($.Files.Glob "files/grafana/*.json") }}
+{{- $json := $.Files.Get "files/grafana/keelson.json" | trim }}
+{{- if not $json }}
 {{- fail "metrics.dashboard.enabled: the file is missing from this chart" }}
+{{- end }}
+{{- $uid := include "keelson.dashboardUid" $ }}
+{{- if ne $uid "keelson" }}
+{{- /* Grafana also rejects a duplicate title, and its sidecar overwrites a file of the same name. */}}
+{{- $json = merge (dict "uid" $uid "title" (printf "Keelson (%s)" $uid)) (fromJson $json) | toJson }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
@@ -10,9 +16,7 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   {{- include "keelson.metadata" (dict "root" $ "component" "member" "labels" .labels "annotations" .annotations) | nindent 2 }}
 data:
-  {{- range $path, $_ := $.Files.Glob "files/grafana/*.json" }}
-  {{ base $path }}: |
-    {{- $.Files.Get $path | trim | nindent 4 }}
-  {{- end }}
+  {{ printf "%s.json" $uid | quote }}: |
+    {{- $json | nindent 4 }}
 {{- end }}
 {{- end }}
