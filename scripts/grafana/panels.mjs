@@ -1,113 +1,18 @@
 /**
- * The dashboard's panels, ordered from top to bottom as an on-call engineer needs them: availability, members, client
- * requests, write latency, peer traffic, storage, process and membership.
+ * The dashboard's panels, ordered from top to bottom as an on-call engineer needs them: the overview, members, client
+ * requests, write latency, peer traffic, storage and process. The rows of optional features follow, collapsed.
  *
- * `queries` holds pairs of a PromQL expression and its legend. `$members` expands to the label selectors that the
- * dashboard variables choose, and `$controllers` to the selectors for the controllers of those clusters.
+ * `queries` holds pairs of a PromQL expression and its legend. `queries.mjs` expands selectors such as `$members`, and gives a
+ * query whose legend has `{{member}}` one series for each member. Such a query must keep the labels of `target`.
  */
-const yesNo = { 0: { text: 'no' }, 1: { text: 'yes' } }
-const p99 = (metric) =>
-  `histogram_quantile(0.99, sum by (le, instance) (rate(${metric}_bucket{$members}[$__rate_interval])))`
-const rate = (metric) => `rate(${metric}{$members}[$__rate_interval])`
-/** A gauge of the active controller, as one series across failovers. A standby does not observe the cluster. */
-const ofActiveController = (metric) =>
-  `max without (instance, pod) (${metric}{$controllers} and on (job, instance) keelson_controller_lease_held{$controllers} == 1)`
+import { membersAndRoles, overview } from './overview.mjs'
+import { cluster, nameByTarget, ofActiveController, ofComponent, p99, rate, target } from './queries.mjs'
 
-export const annotations = [
-  { name: 'leader change', color: 'orange', expr: 'changes(etcd_server_leader_changes_seen_total{$members}[1m]) > 0' },
-  { name: 'restart', color: 'red', expr: 'changes(process_start_time_seconds{$members}[1m]) > 0' },
-]
+const yesNo = { 0: { text: 'no', color: 'transparent' }, 1: { text: 'yes', color: 'blue' } }
 
 export const rows = [
-  {
-    title: 'Availability',
-    panels: [
-      {
-        title: 'Members with a leader',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        queries: [['sum(etcd_server_has_leader{$members})']],
-      },
-      {
-        title: 'Leaders',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        text: 'Should be 1, except briefly during an election.',
-        queries: [['sum(etcd_server_is_leader{$members})']],
-      },
-      {
-        title: 'Members responding',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        queries: [['count(etcd_server_has_leader{$members}) or vector(0)']],
-      },
-      {
-        title: 'Leader changes, 1 d',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        queries: [['max(increase(etcd_server_leader_changes_seen_total{$members}[1d]))']],
-      },
-      {
-        title: 'Alarms',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        queries: [['sum(max without (instance, pod) (etcd_debugging_server_alarms{$members})) or vector(0)']],
-      },
-      {
-        title: 'Earliest certificate expiry',
-        type: 'stat',
-        w: 4,
-        h: 4,
-        unit: 's',
-        text: 'Empty without TLS.',
-        queries: [['min(keelson_tls_certificate_not_after_seconds{$members}) - time()']],
-      },
-    ],
-  },
-  {
-    title: 'Members and roles',
-    panels: [
-      {
-        title: 'Members',
-        type: 'table',
-        w: 24,
-        h: 6,
-        queries: [
-          ['max by (instance, name, member_id, version) (keelson_member_info{$members})'],
-          ['max by (instance) (etcd_server_is_leader{$members})'],
-          ['max by (instance) (etcd_server_is_learner{$members})'],
-          ['max by (instance) (keelson_raft_term{$members})'],
-          ['max by (instance) (etcd_server_proposals_applied_total{$members})'],
-          [
-            'max by (instance) (etcd_server_proposals_committed_total{$members} - etcd_server_proposals_applied_total{$members})',
-          ],
-          ['max by (instance) (etcd_mvcc_db_total_size_in_bytes{$members})'],
-        ],
-        columns: {
-          'Value #B': 'leader',
-          'Value #C': 'learner',
-          'Value #D': 'term',
-          'Value #E': 'applied',
-          'Value #F': 'lag',
-          'Value #G': 'bytes',
-        },
-        hide: ['Time', 'Time 1', 'Time 2', 'Time 3', 'Time 4', 'Time 5', 'Time 6', 'Time 7', 'Value #A'],
-      },
-      {
-        title: 'Who leads',
-        type: 'state-timeline',
-        w: 24,
-        h: 6,
-        mappings: yesNo,
-        queries: [['etcd_server_is_leader{$members}', '{{instance}}']],
-      },
-    ],
-  },
+  overview,
+  membersAndRoles,
   {
     title: 'Client requests',
     panels: [
@@ -145,33 +50,33 @@ export const rows = [
       {
         title: 'Watches and streams',
         queries: [
-          ['sum by (instance) (etcd_debugging_mvcc_watcher_total{$members})', '{{instance}} watchers'],
-          ['sum by (instance) (etcd_debugging_mvcc_watch_stream_total{$members})', '{{instance}} streams'],
-          ['sum by (instance) (etcd_debugging_mvcc_slow_watcher_total{$members})', '{{instance}} slow watchers'],
+          ['etcd_debugging_mvcc_watcher_total{$members}', '{{member}} watchers'],
+          ['etcd_debugging_mvcc_watch_stream_total{$members}', '{{member}} streams'],
+          ['etcd_debugging_mvcc_slow_watcher_total{$members}', '{{member}} slow watchers'],
         ],
       },
       {
         title: 'Watch events',
         queries: [
-          [rate('etcd_debugging_mvcc_events_total'), '{{instance}}'],
-          ['etcd_debugging_mvcc_pending_events_total{$members}', '{{instance}} waiting'],
+          [rate('etcd_debugging_mvcc_events_total'), '{{member}}'],
+          ['etcd_debugging_mvcc_pending_events_total{$members}', '{{member}} waiting'],
         ],
       },
       {
         title: 'Leases',
         text: 'Leases granted, renewed (on the leader) and expired per second.',
         queries: [
-          [rate('etcd_debugging_lease_granted_total'), '{{instance}} granted'],
-          [rate('etcd_debugging_lease_renewed_total'), '{{instance}} renewed'],
-          [rate('etcd_debugging_server_lease_expired_total'), '{{instance}} expired'],
+          [rate('etcd_debugging_lease_granted_total'), '{{member}} granted'],
+          [rate('etcd_debugging_lease_renewed_total'), '{{member}} renewed'],
+          [rate('etcd_debugging_server_lease_expired_total'), '{{member}} expired'],
         ],
       },
       {
         title: 'Client traffic',
         unit: 'Bps',
         queries: [
-          [rate('etcd_network_client_grpc_received_bytes_total'), '{{instance}} in'],
-          [rate('etcd_network_client_grpc_sent_bytes_total'), '{{instance}} out'],
+          [rate('etcd_network_client_grpc_received_bytes_total'), '{{member}} in'],
+          [rate('etcd_network_client_grpc_sent_bytes_total'), '{{member}} out'],
         ],
       },
     ],
@@ -186,9 +91,9 @@ export const rows = [
         w: 12,
         text: 'Queue, commit and apply run in sequence. The leader appends in parallel with the followers, during commit.',
         queries: [
-          [p99('keelson_raft_queue_duration_seconds').replace('le, instance', 'le'), 'queue'],
-          [p99('keelson_raft_commit_duration_seconds').replace('le, instance', 'le'), 'commit'],
-          [p99('keelson_raft_apply_duration_seconds').replace('le, instance', 'le'), 'apply'],
+          [p99('keelson_raft_queue_duration_seconds', cluster), 'queue'],
+          [p99('keelson_raft_commit_duration_seconds', cluster), 'commit'],
+          [p99('keelson_raft_apply_duration_seconds', cluster), 'apply'],
         ],
       },
       {
@@ -196,29 +101,29 @@ export const rows = [
         unit: 's',
         w: 12,
         queries: [
-          [p99('keelson_raft_append_duration_seconds'), '{{instance}} append'],
-          [p99('etcd_disk_wal_fsync_duration_seconds'), '{{instance}} WAL fsync'],
-          [p99('etcd_disk_backend_commit_duration_seconds'), '{{instance}} engine write'],
+          [p99('keelson_raft_append_duration_seconds'), '{{member}} append'],
+          [p99('etcd_disk_wal_fsync_duration_seconds'), '{{member}} WAL fsync'],
+          [p99('etcd_disk_backend_commit_duration_seconds'), '{{member}} engine write'],
         ],
       },
       {
         title: 'Proposals',
         unit: 'ops',
         queries: [
-          [rate('etcd_server_proposals_committed_total'), '{{instance}} committed'],
-          [rate('etcd_server_proposals_applied_total'), '{{instance}} applied'],
-          [rate('etcd_server_proposals_failed_total'), '{{instance}} failed'],
+          [rate('etcd_server_proposals_committed_total'), '{{member}} committed'],
+          [rate('etcd_server_proposals_applied_total'), '{{member}} applied'],
+          [rate('etcd_server_proposals_failed_total'), '{{member}} failed'],
         ],
       },
-      { title: 'Proposals waiting', queries: [['etcd_server_proposals_pending{$members}', '{{instance}}']] },
+      { title: 'Proposals waiting', queries: [['etcd_server_proposals_pending{$members}', '{{member}}']] },
       {
         title: 'Entries per batch',
         text: 'Mean number of entries per WAL sync and per apply.',
         queries: [
-          [`${rate('keelson_wal_batch_entries_sum')} / ${rate('keelson_wal_batch_entries_count')}`, '{{instance}} log'],
+          [`${rate('keelson_wal_batch_entries_sum')} / ${rate('keelson_wal_batch_entries_count')}`, '{{member}} log'],
           [
             `${rate('keelson_apply_batch_entries_sum')} / ${rate('keelson_apply_batch_entries_count')}`,
-            '{{instance}} apply',
+            '{{member}} apply',
           ],
         ],
       },
@@ -230,12 +135,7 @@ export const rows = [
       {
         title: 'Round trip, p99',
         unit: 's',
-        queries: [
-          [
-            'histogram_quantile(0.99, sum by (le, instance, To) (rate(etcd_network_peer_round_trip_time_seconds_bucket{$members}[$__rate_interval])))',
-            '{{instance}} to {{To}}',
-          ],
-        ],
+        queries: [[p99('etcd_network_peer_round_trip_time_seconds', `${target}, To`), '{{member}} to {{To}}']],
       },
       {
         title: 'Replication lag',
@@ -247,41 +147,200 @@ export const rows = [
       {
         title: 'Failures',
         queries: [
-          [rate('etcd_network_peer_sent_failures_total'), '{{instance}} to {{To}}'],
-          [rate('keelson_peer_dropped_messages_total'), '{{instance}} to {{To}}, dropped'],
+          [rate('etcd_network_peer_sent_failures_total'), '{{member}} to {{To}}'],
+          [`sum by (${target}, To) (${rate('keelson_peer_dropped_messages_total')})`, '{{member}} to {{To}}, dropped'],
         ],
       },
       {
         title: 'Traffic',
         unit: 'Bps',
-        queries: [[rate('etcd_network_peer_sent_bytes_total'), '{{instance}} to {{To}}']],
+        queries: [[rate('etcd_network_peer_sent_bytes_total'), '{{member}} to {{To}}']],
       },
       {
         title: 'Snapshot transfers',
         unit: 'bytes',
         text: 'Bytes sent and received of the latest snapshot. The slope is the throughput.',
         queries: [
-          ['keelson_snapshot_sent_bytes{$members}', '{{instance}} to {{To}}'],
-          ['keelson_snapshot_received_bytes{$members}', '{{instance}} from {{From}}'],
+          ['keelson_snapshot_sent_bytes{$members}', '{{member}} to {{To}}'],
+          ['keelson_snapshot_received_bytes{$members}', '{{member}} from {{From}}'],
         ],
       },
       {
         title: 'Term and elections',
         queries: [
-          ['keelson_raft_term{$members}', '{{instance}} term'],
-          ['increase(keelson_raft_elections_total{$members}[$__rate_interval])', '{{instance}} elections'],
+          ['keelson_raft_term{$members}', '{{member}} term'],
+          [
+            `sum by (${target}) (increase(keelson_raft_elections_total{$members}[$__rate_interval]))`,
+            '{{member}} elections',
+          ],
+        ],
+      },
+    ],
+  },
+  {
+    title: 'Storage',
+    panels: [
+      {
+        title: 'Size',
+        unit: 'bytes',
+        queries: [
+          ['etcd_mvcc_db_total_size_in_bytes{$members}', '{{member}} on disk'],
+          ['etcd_mvcc_db_total_size_in_use_in_bytes{$members}', '{{member}} in use'],
+          ['min(etcd_server_quota_backend_bytes{$members} > 0)', 'quota'],
+        ],
+      },
+      {
+        title: 'Memory budget',
+        unit: 'percentunit',
+        text: 'The share that keys, revisions, leases and users take. Writes stop at 100%.',
+        queries: [['1 - keelson_memory_headroom_ratio{$members}', '{{member}}']],
+      },
+      {
+        title: 'Keys and revisions',
+        queries: [
+          ['max by (job) (etcd_debugging_mvcc_keys_total{$members})', 'keys'],
+          [
+            'max by (job) (etcd_debugging_mvcc_current_revision{$members} - (etcd_debugging_mvcc_compact_revision{$members} > 0))',
+            'revisions kept',
+          ],
+        ],
+      },
+      {
+        title: 'RocksDB levels',
+        unit: 'bytes',
+        stacked: true,
+        queries: [['sum by (level) (keelson_rocksdb_level_bytes{$members})', 'level {{level}}']],
+      },
+      {
+        title: 'RocksDB compaction',
+        text: 'Fraction of time spent compacting.',
+        unit: 'percentunit',
+        queries: [[rate('keelson_rocksdb_compaction_seconds_total'), '{{member}}']],
+      },
+      {
+        title: 'Pending compaction bytes',
+        unit: 'bytes',
+        queries: [['keelson_rocksdb_pending_compaction_bytes{$members}', '{{member}}']],
+      },
+      {
+        title: 'Stalls',
+        queries: [
+          ['increase(keelson_rocksdb_stalls_total{$members}[$__rate_interval])', '{{member}}'],
+          ['keelson_rocksdb_write_stopped_count{$members}', '{{member}} stopped'],
+        ],
+      },
+      {
+        title: 'Write-behind buffer',
+        unit: 'bytes',
+        queries: [['keelson_write_behind_bytes{$members}', '{{member}}']],
+      },
+      { title: 'Compacted rows', queries: [[rate('etcd_debugging_mvcc_db_compaction_keys_total'), '{{member}}']] },
+      {
+        title: 'Value cache hit ratio',
+        unit: 'percentunit',
+        queries: [
+          [
+            `${rate('keelson_value_cache_hits_total')} / (${rate('keelson_value_cache_hits_total')} + ${rate('keelson_value_cache_misses_total')})`,
+            '{{member}}',
+          ],
+        ],
+      },
+      {
+        title: 'Defragmentation',
+        mappings: yesNo,
+        type: 'state-timeline',
+        queries: [['etcd_disk_defrag_inflight{$members}', '{{member}}']],
+      },
+      { title: 'WAL segments', queries: [['keelson_wal_segments_count{$members}', '{{member}}']] },
+    ],
+  },
+  {
+    title: 'Process',
+    panels: [
+      {
+        title: 'Event loop lag, p99',
+        unit: 's',
+        queries: [['nodejs_eventloop_lag_p99_seconds{$members}', '{{member}}']],
+      },
+      {
+        title: 'Event loop utilization',
+        unit: 'percentunit',
+        queries: [[rate('keelson_event_loop_active_seconds_total'), '{{member}}']],
+      },
+      { title: 'CPU', unit: 'percentunit', queries: [[rate('process_cpu_seconds_total'), '{{member}}']] },
+      {
+        title: 'Memory',
+        unit: 'bytes',
+        queries: [
+          ['process_resident_memory_bytes{$members}', '{{member}} resident'],
+          ['nodejs_heap_size_used_bytes{$members}', '{{member}} heap'],
+          ['nodejs_external_memory_bytes{$members}', '{{member}} external'],
+          ['keelson_value_cache_bytes{$members}', '{{member}} values'],
+        ],
+      },
+      {
+        title: 'Garbage collection',
+        unit: 'percentunit',
+        text: 'Fraction of time spent in garbage collection.',
+        queries: [[rate('nodejs_gc_duration_seconds_sum'), '{{member}} {{kind}}']],
+      },
+      { title: 'File descriptors', queries: [['os_fd_used{$members}', '{{member}}']] },
+      {
+        title: 'Queue utilization',
+        unit: 'percentunit',
+        queries: [
+          ['keelson_queue_depth_count{$members} / (keelson_queue_limit_count{$members} > 0)', '{{member}} {{queue}}'],
+        ],
+      },
+      {
+        title: 'Queue-full events',
+        queries: [['increase(keelson_queue_full_total{$members}[$__rate_interval])', '{{member}} {{queue}}']],
+      },
+    ],
+  },
+  {
+    title: 'Backups and archive',
+    isCollapsed: true,
+    panels: [
+      {
+        title: 'Age of the last good snapshot',
+        unit: 's',
+        text: "Empty without the chart's scheduled backups.",
+        queries: [
+          [
+            `time() - (${ofComponent('keelson_controller_backup_last_success_timestamp_seconds{$controllers}')} > 0)`,
+            '{{job}}',
+          ],
+        ],
+      },
+      {
+        title: 'Archive lag',
+        unit: 's',
+        text: 'Empty without an archiver.',
+        queries: [[ofComponent('keelson_archive_lag_seconds{$archivers}'), '{{job}}']],
+      },
+      {
+        title: 'Age of the archive',
+        unit: 's',
+        queries: [
+          [ofComponent('keelson_archive_base_age_seconds{$archivers}'), 'newest base'],
+          [
+            `time() - (${ofComponent('keelson_archive_verified_timestamp_seconds{$archivers}')} > 0)`,
+            'newest verified point',
+          ],
         ],
       },
     ],
   },
   {
     title: 'Fast path',
+    isCollapsed: true,
     panels: [
       {
         title: 'Fast path open',
         unit: 'short',
         text: 'Always 0 without --enable-fast-path. `keelsonctl endpoint status -w table` shows why it is closed.',
-        queries: [['keelson_fast_open{$members}', '{{instance}}']],
+        queries: [['keelson_fast_open{$members}', '{{member}}']],
       },
       {
         title: 'Writes at followers, by path',
@@ -295,8 +354,8 @@ export const rows = [
         title: 'Commit on the leader, fast and classic, p99',
         unit: 's',
         queries: [
-          [p99('keelson_fast_commit_seconds'), '{{instance}} fast'],
-          [p99('keelson_raft_commit_duration_seconds'), '{{instance}} classic'],
+          [p99('keelson_fast_commit_seconds'), '{{member}} fast'],
+          [p99('keelson_raft_commit_duration_seconds'), '{{member}} classic'],
         ],
       },
       {
@@ -322,127 +381,8 @@ export const rows = [
     ],
   },
   {
-    title: 'Storage',
-    panels: [
-      {
-        title: 'Size',
-        unit: 'bytes',
-        queries: [
-          ['etcd_mvcc_db_total_size_in_bytes{$members}', '{{instance}} on disk'],
-          ['etcd_mvcc_db_total_size_in_use_in_bytes{$members}', '{{instance}} in use'],
-          ['min(etcd_server_quota_backend_bytes{$members} > 0)', 'quota'],
-        ],
-      },
-      {
-        title: 'Keys and revisions',
-        queries: [
-          ['max by (job) (etcd_debugging_mvcc_keys_total{$members})', 'keys'],
-          [
-            'max by (job) (etcd_debugging_mvcc_current_revision{$members} - (etcd_debugging_mvcc_compact_revision{$members} > 0))',
-            'revisions kept',
-          ],
-        ],
-      },
-      {
-        title: 'RocksDB levels',
-        unit: 'bytes',
-        stacked: true,
-        queries: [['sum by (level) (keelson_rocksdb_level_bytes{$members})', 'level {{level}}']],
-      },
-      {
-        title: 'RocksDB compaction',
-        text: 'Fraction of time spent compacting.',
-        unit: 'percentunit',
-        queries: [[rate('keelson_rocksdb_compaction_seconds_total'), '{{instance}}']],
-      },
-      {
-        title: 'Pending compaction bytes',
-        unit: 'bytes',
-        queries: [['keelson_rocksdb_pending_compaction_bytes{$members}', '{{instance}}']],
-      },
-      {
-        title: 'Stalls',
-        queries: [
-          ['increase(keelson_rocksdb_stalls_total{$members}[$__rate_interval])', '{{instance}}'],
-          ['keelson_rocksdb_write_stopped_count{$members}', '{{instance}} stopped'],
-        ],
-      },
-      {
-        title: 'Write-behind buffer',
-        unit: 'bytes',
-        queries: [['keelson_write_behind_bytes{$members}', '{{instance}}']],
-      },
-      { title: 'Compacted rows', queries: [[rate('etcd_debugging_mvcc_db_compaction_keys_total'), '{{instance}}']] },
-      {
-        title: 'Value cache hit ratio',
-        unit: 'percentunit',
-        queries: [
-          [
-            `${rate('keelson_value_cache_hits_total')} / (${rate('keelson_value_cache_hits_total')} + ${rate('keelson_value_cache_misses_total')})`,
-            '{{instance}}',
-          ],
-        ],
-      },
-      {
-        title: 'Defragmentation',
-        mappings: yesNo,
-        type: 'state-timeline',
-        queries: [['etcd_disk_defrag_inflight{$members}', '{{instance}}']],
-      },
-      { title: 'WAL segments', queries: [['keelson_wal_segments_count{$members}', '{{instance}}']] },
-    ],
-  },
-  {
-    title: 'Process',
-    panels: [
-      {
-        title: 'Event loop lag, p99',
-        unit: 's',
-        queries: [['nodejs_eventloop_lag_p99_seconds{$members}', '{{instance}}']],
-      },
-      {
-        title: 'Event loop utilization',
-        unit: 'percentunit',
-        queries: [[rate('keelson_event_loop_active_seconds_total'), '{{instance}}']],
-      },
-      { title: 'CPU', unit: 'percentunit', queries: [[rate('process_cpu_seconds_total'), '{{instance}}']] },
-      {
-        title: 'Memory',
-        unit: 'bytes',
-        queries: [
-          ['process_resident_memory_bytes{$members}', '{{instance}} resident'],
-          ['nodejs_heap_size_used_bytes{$members}', '{{instance}} heap'],
-          ['nodejs_external_memory_bytes{$members}', '{{instance}} external'],
-          ['keelson_value_cache_bytes{$members}', '{{instance}} values'],
-        ],
-      },
-      {
-        title: 'Garbage collection',
-        unit: 'percentunit',
-        text: 'Fraction of time spent in garbage collection.',
-        queries: [
-          [
-            'sum by (instance, kind) (rate(nodejs_gc_duration_seconds_sum{$members}[$__rate_interval]))',
-            '{{instance}} {{kind}}',
-          ],
-        ],
-      },
-      { title: 'File descriptors', queries: [['os_fd_used{$members}', '{{instance}}']] },
-      {
-        title: 'Queue utilization',
-        unit: 'percentunit',
-        queries: [
-          ['keelson_queue_depth_count{$members} / (keelson_queue_limit_count{$members} > 0)', '{{instance}} {{queue}}'],
-        ],
-      },
-      {
-        title: 'Queue-full events',
-        queries: [['increase(keelson_queue_full_total{$members}[$__rate_interval])', '{{instance}} {{queue}}']],
-      },
-    ],
-  },
-  {
     title: 'Regions',
+    isCollapsed: true,
     panels: [
       {
         title: 'Members that can reach each region',
@@ -453,7 +393,7 @@ export const rows = [
         title: 'Region leaders (speakers)',
         type: 'state-timeline',
         mappings: yesNo,
-        queries: [['keelson_craft_speaker_count{$members}', '{{region}} {{instance}}']],
+        queries: [['keelson_craft_speaker_count{$members}', '{{region}} {{member}}']],
       },
       {
         title: 'Entries behind',
@@ -467,13 +407,14 @@ export const rows = [
       {
         title: 'Commit within a region, p99',
         unit: 's',
-        queries: [[p99('keelson_craft_local_commit_seconds'), '{{instance}}']],
+        queries: [[p99('keelson_craft_local_commit_seconds'), '{{member}}']],
       },
-      { title: 'Writes per batch, p99', queries: [[p99('keelson_craft_batch_entries'), '{{instance}}']] },
+      { title: 'Writes per batch, p99', queries: [[p99('keelson_craft_batch_entries'), '{{member}}']] },
     ],
   },
   {
     title: 'Quotas by prefix',
+    isCollapsed: true,
     panels: [
       {
         title: 'Fullest quotas',
@@ -503,6 +444,7 @@ export const rows = [
   },
   {
     title: 'Replica',
+    isCollapsed: true,
     panels: [
       {
         title: 'Replica phase',
@@ -535,7 +477,16 @@ export const rows = [
   },
   {
     title: 'Membership controller',
+    isCollapsed: true,
     panels: [
+      {
+        title: 'Conditions',
+        type: 'table',
+        w: 24,
+        queries: [['max by (job, type, status, reason) (keelson_controller_condition{$controllers} == 1)']],
+        columns: { job: 'job', type: 'condition', status: 'status', reason: 'reason' },
+        hide: ['Time', 'Value'],
+      },
       {
         title: 'Desired and actual members',
         text: 'Empty if no controller manages the members.',
@@ -559,7 +510,7 @@ export const rows = [
       {
         title: 'Blocked changes, by reason',
         unit: 's',
-        queries: [[ofActiveController('keelson_controller_held_seconds'), '{{reason}}']],
+        queries: [[ofActiveController('keelson_controller_held_seconds', 'reason'), '{{reason}}']],
       },
       {
         title: 'Passes',
@@ -576,7 +527,9 @@ export const rows = [
         title: 'Lease holder',
         type: 'state-timeline',
         mappings: yesNo,
-        queries: [['keelson_controller_lease_held{$controllers}', '{{instance}}']],
+        queries: [
+          [`max by (${cluster}, name) (${nameByTarget('keelson_controller_lease_held{$controllers}')})`, '{{name}}'],
+        ],
       },
     ],
   },

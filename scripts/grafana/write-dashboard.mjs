@@ -3,103 +3,117 @@
  * A test fails if the dashboard is out of date or queries a metric that does not exist.
  */
 import { fileURLToPath } from 'node:url'
-import { annotations, rows } from './panels.mjs'
+import { annotations, gray } from './overview.mjs'
+import { rows } from './panels.mjs'
+import { expandSelectors, nameMembers } from './queries.mjs'
 
 const columns = 24
 /** The value of a variable's `hide` that removes it from the page. */
 const hidden = 2
 const source = { type: 'prometheus', uid: `\${datasource}` }
 
-/** The label selectors of every query. A missing label counts as the empty string, which `.*` matches. */
-const members = 'namespace=~"$namespace",job=~"$cluster",instance=~"$pod"'
-const controllers = 'namespace=~"$namespace",job=~"($cluster)(-controller)?"'
+const refIdOf = (index) => String.fromCharCode(65 + index)
 
-/** Expands `$members` and `$controllers` into label selectors. */
-function expandSelectors(expr) {
-  return expr.replaceAll('$members', members).replaceAll('$controllers', controllers)
-}
-
-function panelOf({
-  title,
-  type = 'timeseries',
-  unit = 'short',
-  text,
-  queries,
-  stacked,
-  mappings,
-  columns: names,
-  hide,
-}) {
+function panelOf(panel) {
+  const { title, type = 'timeseries', text, queries } = panel
   const instant = type === 'stat' || type === 'table'
   return {
     title,
     type,
     description: text ?? '',
     datasource: source,
-    targets: queries.map(([expr, legend = ''], i) => ({
-      refId: String.fromCharCode(65 + i),
+    targets: queries.map(nameMembers).map(([expr, legend], i) => ({
+      refId: refIdOf(i),
       expr: expandSelectors(expr),
       legendFormat: legend,
-      datasource: source,
       ...(instant ? { instant: true, range: false } : {}),
       ...(type === 'table' ? { format: 'table' } : {}),
     })),
-    fieldConfig: {
-      defaults: {
-        unit,
-        ...(type === 'timeseries'
-          ? { custom: { lineWidth: 1, fillOpacity: stacked ? 30 : 5, showPoints: 'never' } }
-          : {}),
-        ...(stacked
-          ? { custom: { lineWidth: 1, fillOpacity: 30, showPoints: 'never', stacking: { mode: 'normal' } } }
-          : {}),
-        ...(mappings === undefined ? {} : { mappings: [{ type: 'value', options: mappings }] }),
-      },
-      overrides: [],
-    },
-    options: optionsOf(type),
-    ...(type === 'table' ? { transformations: joinTransformations(names, hide) } : {}),
+    fieldConfig: { defaults: defaultsOf(type, panel), overrides: overridesOf(panel) },
+    options: optionsOf(type, panel),
+    ...(type === 'table' ? { transformations: tableTransformations(panel) } : {}),
   }
 }
 
-function optionsOf(type) {
+const valueMapping = (options) => ({ type: 'value', options })
+
+/** @param panel `steps` maps each color to the value from which it applies, in ascending order */
+function defaultsOf(type, { unit = 'short', decimals, noValue, stacked, mappings, steps = {} }) {
+  const common = { unit, decimals, noValue, mappings: mappings && [valueMapping(mappings)] }
   if (type === 'timeseries') {
-    return { legend: { displayMode: 'list', placement: 'bottom' }, tooltip: { mode: 'multi', sort: 'desc' } }
+    const fill = stacked ? { fillOpacity: 30, stacking: { mode: 'normal' } } : { fillOpacity: 5 }
+    return { ...common, custom: { lineWidth: 1, showPoints: 'never', ...fill } }
   }
-  if (type === 'stat') return { reduceOptions: { calcs: ['lastNotNull'] }, colorMode: 'value', graphMode: 'none' }
-  return {}
+  // With colors from thresholds, a timeline would show the thresholds instead of the mapped values.
+  if (type !== 'stat') return { ...common, color: { mode: 'fixed', fixedColor: 'text' } }
+  // Missing data gets the color of the first step, which is green by default.
+  const ascending = Object.entries(steps).map(([color, value]) => ({ color, value }))
+  const thresholds = { mode: 'absolute', steps: [{ color: gray, value: null }, ...ascending] }
+  return { ...common, color: { mode: 'thresholds' }, thresholds }
 }
 
-/** Grafana transformations that join several queries into one row per member. */
-function joinTransformations(names, hide) {
-  const excludeByName = Object.fromEntries(hide.map((name) => [name, true]))
+function overridesOf({ queryColors = [], columnStyles = {} }) {
+  const override = (id, options, properties) => ({
+    matcher: { id, options },
+    properties: Object.entries(properties).map(([id, value]) => ({ id, value })),
+  })
   return [
-    { id: 'joinByField', options: { byField: 'instance', mode: 'outer' } },
-    { id: 'organize', options: { excludeByName, renameByName: names } },
+    ...queryColors.map((fixedColor, i) =>
+      override('byFrameRefID', refIdOf(i), { color: { mode: 'fixed', fixedColor } }),
+    ),
+    ...Object.entries(columnStyles).map(([name, { unit, mappings }]) =>
+      override(
+        'byName',
+        name,
+        mappings ? { mappings: [valueMapping(mappings)], 'custom.cellOptions': { type: 'color-text' } } : { unit },
+      ),
+    ),
   ]
 }
 
-function dashboard() {
+function optionsOf(type, { isFilled }) {
+  if (type === 'timeseries') {
+    return { legend: { displayMode: 'list', placement: 'bottom' }, tooltip: { mode: 'multi', sort: 'desc' } }
+  }
+  if (type !== 'stat') return {}
+  const colorMode = isFilled ? 'background_solid' : 'value'
+  return { reduceOptions: { calcs: ['lastNotNull'] }, colorMode, graphMode: 'none' }
+}
+
+/** Merges the rows of all queries that have the same labels, and orders and renames the columns. */
+function tableTransformations({ columns: names, hide }) {
+  const excludeByName = Object.fromEntries(hide.map((name) => [name, true]))
+  const indexByName = Object.fromEntries(Object.keys(names).map((name, i) => [name, i]))
+  return [
+    { id: 'merge', options: {} },
+    { id: 'organize', options: { excludeByName, indexByName, renameByName: names } },
+  ]
+}
+
+/** Grafana keeps the panels of a collapsed row inside the row, and those of an open row after it. */
+function layOut() {
   const panels = []
-  let y = 0
-  for (const { title, panels: inRow } of rows) {
-    panels.push({ title, type: 'row', collapsed: false, gridPos: { x: 0, y, w: columns, h: 1 }, panels: [] })
-    y += 1
-    let x = 0
-    let height = 0
+  let id = 0
+  let top = 0
+  for (const { title, isCollapsed = false, panels: inRow } of rows) {
+    const gridPos = { x: 0, y: top, w: columns, h: 1 }
+    const row = { id: ++id, title, type: 'row', collapsed: isCollapsed, gridPos, panels: [] }
+    panels.push(row)
+    const parent = isCollapsed ? row.panels : panels
+    let [x, y, height] = [0, top + 1, 0]
     for (const panel of inRow) {
       const { w = 8, h = 7 } = panel
-      if (x + w > columns) {
-        x = 0
-        y += height
-        height = 0
-      }
-      panels.push({ ...panelOf(panel), gridPos: { x, y, w, h } })
+      if (x + w > columns) [x, y, height] = [0, y + height, 0]
+      parent.push({ id: ++id, ...panelOf(panel), gridPos: { x, y, w, h } })
       x += w
       height = Math.max(height, h)
     }
-    y += height
+    top = isCollapsed ? top + 1 : y + height
   }
+  return panels
+}
+
+function dashboard() {
   return {
     title: 'Keelson',
     uid: 'keelson',
@@ -112,26 +126,32 @@ function dashboard() {
     timezone: '',
     templating: { list: variables() },
     annotations: {
-      list: annotations.map(({ name, expr, color }) => ({
+      list: annotations.map(({ name, expr, color, text }) => ({
         name,
         expr: expandSelectors(expr),
         iconColor: color,
         enable: true,
         datasource: source,
         titleFormat: name,
+        textFormat: text,
         step: '60s',
       })),
     },
-    panels: panels.map((panel, i) => ({ id: i + 1, ...panel })),
+    panels: layOut(),
   }
 }
 
 /**
- * Many programs export `process_*`, `grpc_*` and `etcd_*` metrics, and may share a job with Keelson. So "All" clusters and pods
+ * Many programs export `process_*`, `grpc_*` and `etcd_*` metrics, and may share a job with Keelson. So "All" clusters and instances
  * are the values that their queries find, and never `.*`. The queries find Keelson's instances, and etcd's only on request.
+ * The user chooses members by name, and `pod` holds every address that those members had in the time range.
  */
 function variables() {
   const offered = 'instance=~"$keelson|$etcd"'
+  const chosen = 'namespace=~"$namespace",job=~"$cluster"'
+  // Selects Keelson's members by their names, and etcd's by their Go version. An empty alternative matches a missing label.
+  const identities =
+    '__name__=~"keelson_member_info|etcd_server_go_version",name=~"$member|",server_go_version=~"go.*|"'
   return [
     { name: 'datasource', type: 'datasource', query: 'prometheus', label: 'data source' },
     { ...variable('keelson', 'label_values(keelson_member_info, instance)'), hide: hidden, skipUrlSync: true },
@@ -139,10 +159,12 @@ function variables() {
     // Outside Kubernetes, no series has this label.
     { ...variable('namespace', `label_values(etcd_server_has_leader{${offered}}, namespace)`), allValue: '.*' },
     variable('cluster', `label_values(etcd_server_has_leader{${offered},namespace=~"$namespace"}, job)`),
-    variable(
-      'pod',
-      `label_values(etcd_server_has_leader{${offered},namespace=~"$namespace",job=~"$cluster"}, instance)`,
-    ),
+    { ...variable('member', `label_values(keelson_member_info{${chosen}}, name)`), allValue: '.*' },
+    {
+      ...variable('pod', `label_values({${identities},${offered},${chosen}}, instance)`),
+      hide: hidden,
+      skipUrlSync: true,
+    },
   ]
 }
 

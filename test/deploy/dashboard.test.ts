@@ -26,8 +26,9 @@ const targets: Readonly<Record<string, Target>> = {
 
 function selects(selector: string, { metrics, labels }: Target): boolean {
   const matchers = [...selector.matchAll(/\b(namespace|job|instance)=~"([^"]*)"/g)]
+  const names = /__name__=~"([^"]*)"/.exec(selector)?.[1]?.split('|') ?? metricsIn(selector)
   return (
-    metrics.test(metricsIn(selector)[0] ?? '') &&
+    names.some((name) => metrics.test(name)) &&
     matchers.every(([, label = '', pattern]) => new RegExp(`^(?:${pattern})$`).test(labels[label] ?? ''))
   )
 }

@@ -12,7 +12,7 @@ import { controllerMetricTable } from '../../src/platform/telemetry/controller-t
 import { createMetricSet } from '../../src/platform/telemetry/metrics.ts'
 import { startCluster } from '../support/cluster.ts'
 import { scrape, smallSession } from '../support/metrics-session.ts'
-import { dashboard, metricsIn, queries, recordedNames } from '../support/monitoring.ts'
+import { allPanels, dashboard, metricsIn, queries, recordedNames } from '../support/monitoring.ts'
 
 /** Metric names on a page, including those that have a type but no sample yet. */
 function namesOn(page: string): Set<string> {
@@ -65,8 +65,8 @@ test('dashboard panels do not overlap and use only known types', () => {
       gridPos: { x: number; y: number; w: number; h: number }
     }[]
   }
-  assert.equal(new Set(panels.map(({ id }) => id)).size, panels.length)
-  for (const { type, title } of panels) {
+  assert.equal(new Set(allPanels().map(({ id }) => id)).size, allPanels().length)
+  for (const { type, title } of allPanels()) {
     assert.ok(['row', 'stat', 'table', 'timeseries', 'state-timeline'].includes(type), `${title}: ${type}`)
   }
   for (const a of panels) {

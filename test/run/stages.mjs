@@ -153,7 +153,12 @@ export const stages = {
   },
   chart: {
     summary: 'the chart, the alert rules and the Compose file',
-    tests: ['test/helm/', 'test/deploy/image.test.ts', 'test/deploy/prometheus.test.ts'],
+    tests: [
+      'test/helm/',
+      'test/deploy/dashboard-states.test.ts',
+      'test/deploy/image.test.ts',
+      'test/deploy/prometheus.test.ts',
+    ],
     tools: ['helm', 'consumers compose'],
     packages: { promtool: 'prometheus' },
   },

@@ -28,10 +28,25 @@ interface Variable {
   readonly options?: readonly { readonly text: string; readonly value: string }[]
 }
 
+interface Panel {
+  readonly id: number
+  readonly title: string
+  readonly type: string
+  readonly targets?: readonly { readonly expr: string }[]
+  readonly fieldConfig?: {
+    readonly defaults: {
+      readonly mappings?: readonly { readonly options: Record<string, { text?: string; color?: string }> }[]
+      readonly thresholds?: { readonly steps: readonly { readonly color: string }[] }
+    }
+  }
+  /** The panels of a collapsed row. */
+  readonly panels?: readonly Panel[]
+}
+
 interface Dashboard {
   readonly templating: { readonly list: readonly Variable[] }
-  readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[]
-  readonly annotations: { readonly list: readonly { readonly expr?: string }[] }
+  readonly panels: readonly Panel[]
+  readonly annotations: { readonly list: readonly { readonly name: string; readonly expr?: string }[] }
 }
 
 export function rules(): readonly Rule[] {
@@ -49,6 +64,15 @@ export function dashboard(): Dashboard {
   return JSON.parse(readFileSync(join(root, 'deploy/grafana/keelson.json'), 'utf8')) as Dashboard
 }
 
+/** Includes the panels of collapsed rows. */
+export function allPanels(): Panel[] {
+  return dashboard().panels.flatMap((panel) => [panel, ...(panel.panels ?? [])])
+}
+
+export function findPanel(title: string): Panel {
+  return allPanels().find((panel) => panel.type !== 'row' && panel.title === title) ?? assert.fail(title)
+}
+
 /**
  * Resolves the dashboard's variables as Grafana does, and returns a function that expands them in a query.
  *
@@ -60,7 +84,8 @@ export async function openDashboard(
   chosen: Readonly<Record<string, string>> = {},
 ): Promise<(query: string) => string> {
   const values = new Map([['__rate_interval', '1m']])
-  const expand = (query: string) => query.replaceAll(/\$(\w+)/g, (text, name) => values.get(name) ?? assert.fail(text))
+  const expand = (query: string) =>
+    query.replaceAll(/\$([a-z_]+)/g, (text, name) => values.get(name) ?? assert.fail(text))
   for (const { name, query, allValue, current, options } of dashboard().templating.list) {
     if (typeof query === 'string') {
       const option = options?.find(({ text }) => text === (chosen[name] ?? current?.text))
@@ -76,10 +101,10 @@ export async function openDashboard(
 
 /** Every query, with the rule or panel that uses it. */
 export function queries(): { readonly by: string; readonly expr: string }[] {
-  const { panels, annotations } = dashboard()
+  const { annotations } = dashboard()
   return [
     ...rules().map(({ record, alert, expr }) => ({ by: `rule ${record ?? alert}`, expr })),
-    ...panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ by: `panel ${title}`, expr }))),
+    ...allPanels().flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ by: `panel ${title}`, expr }))),
     ...annotations.list.flatMap(({ expr }) => (expr === undefined ? [] : [{ by: 'an annotation', expr }])),
   ]
 }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { chartFolder } from '../../support/kubernetes/chart.ts'
-import { dashboard, metricsIn, openDashboard, type Rule, rules } from '../../support/monitoring.ts'
+import { allPanels, findPanel, metricsIn, openDashboard, type Rule, rules } from '../../support/monitoring.ts'
 import { skipWithoutAddons as skip } from '../addons.ts'
 import { ChartRelease } from '../chart-release.ts'
 import { type Labels, latencyAlerts, Prometheus, prometheusImages, stack } from '../prometheus.ts'
@@ -62,7 +62,7 @@ async function podOf(query: string): Promise<string> {
 
 /** The values of each query of a panel, for one cluster or for all. */
 async function panelValues(title: string, chosen: { cluster?: string }): Promise<number[][]> {
-  const { targets = [] } = dashboard().panels.find((panel) => panel.title === title) ?? assert.fail(title)
+  const { targets = [] } = findPanel(title)
   const expand = await openDashboard((selector, label) => prometheus.labelValues(selector, label), chosen)
   return Promise.all(targets.map(({ expr }) => values(expand(expr))))
 }
@@ -90,10 +90,11 @@ test('every counter that a rule uses is exported before its first event', { skip
 test('the dashboard counts only members, and shows each controller series once', { skip }, async () => {
   const shows = (title: string, chosen: { cluster?: string }, expected: number[][]) =>
     prometheus.until(`${title} of ${chosen.cluster ?? 'all'}`, () => panelValues(title, chosen), expected)
-  for (const { title } of dashboard().panels) await panelValues(title, {})
-  await shows('Members responding', {}, [[6]])
+  for (const { title, type } of allPanels()) if (type !== 'row') await panelValues(title, {})
+  await shows('Members responding', {}, [[3, 3]])
   for (const cluster of [`${jobPrefix}keelson`, `${jobPrefix}keelson-b`]) {
     await shows('Members responding', { cluster }, [[3]])
+    await shows('Can lose a member', { cluster }, [[1]])
     await shows('Desired and actual members', { cluster }, [[3], [3], [0], [0], [1]])
     await shows('Learner lag', { cluster }, [[0]])
   }
