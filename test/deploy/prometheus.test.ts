@@ -44,9 +44,15 @@ test('each situation raises the same alerts if every target has its own node and
       '$&,node="$1",zone="$1"',
     )
     // A series such as 0x10 is no hexadecimal number.
-    const file = parse(text.replaceAll(/(?<=values: )0x\d+(?= \})/g, "'$&'")) as { tests: object[] }
-    // Those tests compare all labels, and the alert about one member keeps that member's node.
-    const tests = file.tests.map((situation) => ({ ...situation, alert_rule_test: [] }))
+    const file = parse(text.replaceAll(/(?<=values: )0x\d+(?= \})/g, "'$&'")) as {
+      tests: { promql_expr_test?: { expr: string }[] }[]
+    }
+    // The other checks compare all labels, and a series about one member keeps that member's node.
+    const tests = file.tests.map((situation) => ({
+      ...situation,
+      alert_rule_test: [],
+      promql_expr_test: situation.promql_expr_test?.filter(({ expr }) => expr.includes('ALERTS')),
+    }))
     writeFileSync(
       join(directory, name),
       JSON.stringify({ ...file, rule_files: [join(folder, 'keelson.rules.yaml')], tests }),

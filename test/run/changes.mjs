@@ -189,6 +189,10 @@ export const rows = [
     paths: [...controller('keepers/authority-'), ...templates('tls/'), 'test/k8s/cert-manager/'],
     kubernetes: ['security/cert-manager'],
   },
+  {
+    paths: [...controller('keepers/backup-', 'keepers/certificate-monitor'), ...commands('doctor/con')],
+    kubernetes: ['monitoring/conditions'],
+  },
   { paths: templates('_bitnami', 'parent/'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: templates('_flags'), kubernetes: ['packaging/chart-features', 'replica/chart-', 'replication/'] },
   { paths: [...templates('monitoring/'), 'deploy/prometheus/kubernetes.'], kubernetes: ['monitoring/'] },
