@@ -37,11 +37,11 @@ function crcOf(body: Buffer): string {
   return bytes.toString('base64')
 }
 
-test('an addressing style from the environment is checked, unless the flag overrides it', () => {
+test('an addressing style from the environment is checked, unless the flag overrides it', async () => {
   const open = (style: 'auto' | 'path') =>
     S3Store.open('s3://a/b', { ...defaultStoreFlags, 's3-addressing-style': style }, { S3_ADDRESSING_STYLE: 'host' })
-  assert.throws(() => open('auto'), /S3_ADDRESSING_STYLE is host: want auto, path, virtual/)
-  assert.doesNotThrow(() => open('path'))
+  await assert.rejects(open('auto'), /S3_ADDRESSING_STYLE is host: want auto, path, virtual/)
+  await open('path')
 })
 
 const rows = [
@@ -69,7 +69,7 @@ for (const { name, megabytes, environment, want } of rows) {
     }
     checks.length = 0
     objects.clear()
-    await S3Store.open('s3://backups/a.db', flags, environment).write('s3://backups/a.db', pieces())
+    await (await S3Store.open('s3://backups/a.db', flags, environment)).write('s3://backups/a.db', pieces())
     assert.deepEqual(checks, want)
     assert.equal(Buffer.concat(objects.get('/backups/a.db') ?? []).length, megabytes << 20)
     for (const variable of Object.keys(environment)) delete process.env[variable]

@@ -19,7 +19,7 @@ import {
   S3ServiceException,
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
-import { completeUrl, localhost } from '../../base/address.ts'
+import { defined } from '../../base/assert.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { S3Connections } from './s3-connections.ts'
 import {
@@ -28,8 +28,9 @@ import {
   readMountedCredentials,
   rejectsCredentials,
 } from './s3-credentials.ts'
+import { RouteChoice, rejectsRegion } from './s3-route.ts'
+import { chooseTarget, readProfile } from './s3-target.ts'
 import {
-  addressingStyles,
   collectNames,
   type ListedFile,
   type ScanHints,
@@ -52,40 +53,40 @@ interface ObjectLocation {
 
 export class S3Store implements SnapshotStore {
   readonly #config: S3ClientConfig
+  readonly #routes: RouteChoice
   readonly #environment: NodeJS.ProcessEnv
   /** The SDK keeps a key for as long as its client lives, so a rejection discards the client. The connections stay. */
   #client: S3Client | undefined
   /** The SDK's correction for a wrong system clock, which outlives a client. */
   #clockOffsetMs = 0
 
-  private constructor(config: S3ClientConfig, environment: NodeJS.ProcessEnv) {
+  private constructor(config: S3ClientConfig, routes: RouteChoice, environment: NodeJS.ProcessEnv) {
     this.#config = config
+    this.#routes = routes
     this.#environment = environment
   }
 
   /** Sends no request. Throws a `Failure` for an invalid name or flag. */
-  static open(name: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Store {
+  static async open(name: string, flags: StoreFlags, environment: NodeJS.ProcessEnv): Promise<S3Store> {
     parseObjectName(name)
-    const given = flags['s3-endpoint'] || environment['AWS_ENDPOINT_URL_S3'] || environment['AWS_ENDPOINT_URL'] || ''
-    // Only `[host]:port` defaults to http. A host without a port is usually a public service, to which a snapshot must
-    // not be sent unencrypted by accident.
-    const endpoint = /:\d+$/.test(given) ? completeUrl(given, localhost) : given
-    if (endpoint !== '') checkEndpoint(endpoint)
-    const region = flags['s3-region'] || environment['AWS_REGION'] || environment['AWS_DEFAULT_REGION']
-    const style = chooseAddressingStyle(flags, environment)
+    const target = chooseTarget(flags, environment, await readProfile(environment))
+    const { endpoint, route } = target
+    const routes = new RouteChoice(target)
     // The SDK's Node.js version warning is meant for developers, not for operators running a backup.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
     const config = {
-      // If no region is given, the SDK looks for one in its configuration files. Non-AWS services ignore the region,
-      // but request signing needs one, so they get a placeholder.
-      ...(region ? { region } : endpoint ? { region: 'us-east-1' } : {}),
-      ...(endpoint ? { endpoint, ...compatibleChecksumOptions(environment) } : { followRegionRedirects: true }),
-      forcePathStyle: style === 'path' || (style === 'auto' && endpoint !== ''),
+      ...(route.region !== undefined && {
+        region: async () => defined(routes.current.region, 'both routes have a region'),
+      }),
+      ...(endpoint !== '' && { endpoint, ...compatibleChecksumOptions(environment) }),
+      followRegionRedirects: endpoint === '',
+      // Like every parameter of the endpoint rules, this may be a provider. One of the SDK's two declarations omits that.
+      forcePathStyle: (async () => routes.current.isPathStyle) as unknown as boolean,
       requestHandler: new S3Connections(environment),
       // Otherwise the SDK reads the credentials file only once in a process.
       ignoreCache: true,
     }
-    return new S3Store(config, environment)
+    return new S3Store(config, routes, environment)
   }
 
   #currentClient(): S3Client {
@@ -99,6 +100,11 @@ export class S3Store implements SnapshotStore {
       },
       { step: 'build', priority: 'low', name: 'addDigest' },
     )
+    client.middlewareStack.add((next) => (args) => this.#routes.send(() => next(args)), {
+      step: 'initialize',
+      priority: 'high',
+      name: 'chooseRoute',
+    })
     this.#client = client
     return client
   }
@@ -289,29 +295,6 @@ function parseObjectName(name: string): ObjectLocation {
   return location
 }
 
-/** AWS defines no variable for this setting, and a member that restores has no flag for it. */
-function chooseAddressingStyle(flags: StoreFlags, environment: NodeJS.ProcessEnv): StoreFlags['s3-addressing-style'] {
-  const flag = flags['s3-addressing-style']
-  const given = flag === 'auto' ? environment['S3_ADDRESSING_STYLE'] || flag : flag
-  const style = addressingStyles.find((each) => each === given)
-  if (style === undefined) throw badArguments(`S3_ADDRESSING_STYLE is ${given}: want ${addressingStyles.join(', ')}`)
-  return style
-}
-
-function checkEndpoint(endpoint: string): void {
-  const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined
-  if (url?.protocol !== 'http:' && url?.protocol !== 'https:') {
-    throw badArguments(
-      `the S3 endpoint must be a URL such as https://minio.example:9000, got ${endpoint.replace(/.*@/, '')}`,
-    )
-  }
-  if (url.username !== '' || url.password !== '') {
-    throw badArguments(
-      'the S3 endpoint must not contain credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead',
-    )
-  }
-}
-
 /**
  * Disables AWS's newer checksums, which many other services do not support. Those services get MD5 instead (see
  * `addDigest`). The SDK's environment variables take precedence.
@@ -343,7 +326,8 @@ function rethrowS3Error(error: unknown, note: string): never {
   if (!(error instanceof Error)) throw error
   if (error instanceof S3ServiceException) {
     if (rejectsCredentials(error)) throw new CredentialsRejected(error, note)
-    const hint = error.name === 'AccessDenied' ? ' (the credentials were rejected, or lack a permission)' : ''
+    const regionHint = rejectsRegion(error) ? " (give the bucket's region in --s3-region or AWS_REGION)" : ''
+    const hint = error.name === 'AccessDenied' ? ' (the credentials were rejected, or lack a permission)' : regionHint
     throw new Error(`S3 returned ${error.name}: ${error.message}${hint}${note}`, { cause: error })
   }
   // Errors from the source stream also arrive here. Network errors are recognized by their string code.

@@ -56,11 +56,11 @@ export interface SnapshotStore {
 export const addressingStyles = ['auto', 'path', 'virtual'] as const
 
 export const storeFlags = {
-  's3-endpoint': text('URL of a non-AWS S3 service (or AWS_ENDPOINT_URL_S3)'),
-  's3-region': text('Region of the bucket (or AWS_REGION)'),
+  's3-endpoint': text('URL of a non-AWS S3 service (or AWS_ENDPOINT_URL_S3, or the AWS profile)'),
+  's3-region': text('Region of the bucket (or AWS_REGION, or the AWS profile)'),
   's3-addressing-style': {
     ...text(
-      'Bucket addressing: path, virtual (in the host name), or auto (S3_ADDRESSING_STYLE, or else path with --s3-endpoint)',
+      'Bucket addressing: path, virtual (in the host name), or auto (S3_ADDRESSING_STYLE, or else path with an endpoint)',
       'auto',
       {
         choices: addressingStyles,

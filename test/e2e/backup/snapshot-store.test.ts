@@ -162,7 +162,7 @@ test('S3: a failed upload leaves no object and no parts', { skip: noS3 }, async 
     for (let i = 0; i < 40; i++) yield Buffer.alloc(1 << 20)
     throw new Error('the member is gone')
   }
-  await assert.rejects(S3Store.open(name, flags, environment).write(name, pieces()), /the member is gone/)
+  await assert.rejects((await S3Store.open(name, flags, environment)).write(name, pieces()), /the member is gone/)
   const { Uploads = [] } = await s3.send(new ListMultipartUploadsCommand({ Bucket: 'backups' }))
   assert.deepEqual(Uploads, [])
   await assert.rejects(s3.send(new GetObjectCommand({ Bucket: 'backups', Key: 'half.db' })), /does not exist/)
