@@ -117,8 +117,12 @@ for (const [name, options] of Object.entries({
   })
 }
 
-for (const valueCacheBytes of [0, 16 * MiB]) {
-  test(`deleting a range reads only the previous values, each once, with a cache of ${valueCacheBytes} bytes`, async (t) => {
+// A deletion drops values from the cache until it is large.
+for (const [valueCacheBytes, rows] of [
+  [0, 5000],
+  [16 * MiB, 2049],
+]) {
+  test(`deleting a range reads no tombstone and no cached value, with a cache of ${valueCacheBytes} bytes`, async (t) => {
     const { fixture, store, hub, all, watch } = await scene({ count: 5000, valueBytes: 1, valueCacheBytes })
     const stream = watch(new PartStream())
     await fixture.apply(store.applyDeleteRange({ key: 'k', rangeEnd: 'l', prevKv: false }))
@@ -127,7 +131,7 @@ for (const valueCacheBytes of [0, 16 * MiB]) {
     hub.flush()
     await until(() => stream.written.length === 2)
     assert.deepEqual(stream.events, all)
-    assert.deepEqual([getMany.mock.calls.flatMap((call) => call.arguments[0]).length, scan.mock.callCount()], [5000, 0])
+    assert.deepEqual([getMany.mock.calls.flatMap((call) => call.arguments[0]).length, scan.mock.callCount()], [rows, 0])
   })
 }
 

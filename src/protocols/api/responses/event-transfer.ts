@@ -11,6 +11,7 @@ import { WatchResponse, type WatchResponseInit } from '../../../generated/etcdse
 import { type Event, EventType, KeyValue } from '../../../generated/mvccpb/kv.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import type { Change } from '../../../state/mvcc/types/change.ts'
+import { keyRowBytes, writeKeyRow } from '../../../state/mvcc/types/row.ts'
 import type { ListSize, RowPlan } from '../../../state/mvcc/types/row-plan.ts'
 import type { EventRows, EventSizes } from '../../../state/mvcc/watch/event-plan.ts'
 import {
@@ -157,12 +158,12 @@ function encodeEvents(events: readonly EventRows[], bytes: number): Buffer {
   const buffer = Buffer.allocUnsafeSlow(bytes)
   let at = 0
   for (const { change, previousRow } of events) {
-    at = writeField(buffer, at, eventTags.event, eventBytes(change, previousRow?.length))
+    const previousBytes = previousRow && keyRowBytes(previousRow)
+    at = writeField(buffer, at, eventTags.event, eventBytes(change, previousBytes))
     if (change.deleted) at = writeField(buffer, at, eventTags.type, EventType.DELETE)
     at = KeyValue.encodeInto(change.kv, buffer, writeField(buffer, at, eventTags.kv, KeyValue.size(change.kv)))
-    if (previousRow === undefined) continue
-    at = writeField(buffer, at, eventTags.prevKv, previousRow.length)
-    at += previousRow.copy(buffer, at)
+    if (previousRow === undefined || previousBytes === undefined) continue
+    at = writeKeyRow(buffer, writeField(buffer, at, eventTags.prevKv, previousBytes), previousRow)
   }
   assert(at === bytes, 'a chunk of events has its planned size', at, bytes)
   return buffer

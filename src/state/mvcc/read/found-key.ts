@@ -66,7 +66,7 @@ export class FoundKey implements KeyValue {
     const isNewest =
       index.mainRevisionOf(slot, newestRecord) === this.modRevision &&
       index.subRevisionOf(slot, newestRecord) === this.sub
-    const cached = isNewest ? state.cache.get(slot) : undefined
+    const cached = isNewest ? state.cache.get(slot) : state.deletedValue(slot, this.modRevision, this.sub)
     if (cached !== undefined) {
       state.stats.cacheHits++
       this.value = cached

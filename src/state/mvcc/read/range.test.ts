@@ -117,3 +117,28 @@ test('keys and counts at any revision match a model, through deletes, rollbacks 
     }
   }
 })
+
+test('the values of a large deletion are read from the cache, with their leases, until they are compacted', async () => {
+  const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
+  const { store } = fixture
+  const revisions = ['old', 'new'].map((value) => {
+    for (let i = 0; i < 5000; i++) store.applyPut(putOf(keyOf(i), `${value} ${i}`, { lease: i % 100 === 0 ? 1n : 0n }))
+    return store.revision
+  })
+  const readAll = async (): Promise<string[]> => {
+    const lists = await Promise.all(revisions.map((revision) => store.range(rangeOf({ ...all, revision }))))
+    return lists.flatMap(({ kvs }) =>
+      kvs.map(({ key, value, lease, version }) => `${key} ${value} ${lease} ${version}`),
+    )
+  }
+  const before = await readAll()
+  await deleteKeys(fixture, 0, 5000)
+  store.applyPut(putOf(keyOf(4999), 'again'))
+  await fixture.flush()
+  assert.deepEqual(await readAll(), before)
+  // The old values, the first of the deletion, the others with a lease, and the key that was put again.
+  assert.equal(store.stats.cacheMisses, 5000 + 2049 + 29 + 1)
+  const slots = Array.from({ length: 4999 }, (_, i) => store.state.index.find(keyOf(i)))
+  await store.applyCompaction(store.revision).ok?.finished
+  assert.ok(slots.every((slot) => store.state.cache.peek(slot) === undefined))
+})

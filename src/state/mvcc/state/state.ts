@@ -6,6 +6,7 @@ import { WorkScheduler } from '../../../resources/work-scheduler.ts'
 import { damageError } from '../../../storage/engine/damage.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
+import { numbersPerRecord } from '../index/key-history.ts'
 import { type KeyIndex, newestRecord } from '../index/key-index.ts'
 import { pageSlots } from '../index/slot-page.ts'
 import { UsageTracker } from '../quota/usage-tracker.ts'
@@ -182,6 +183,20 @@ export class StoreState {
       loaded,
     )
     return row === undefined ? undefined : decodeRow(row).value
+  }
+
+  /**
+   * Returns the value of row (`main`, `sub`), if the key was deleted next and the value is still cached. That row has no lease.
+   *
+   * The response and the events of a large deletion read the previous values after the apply. The deletion therefore
+   * leaves them in the cache, until they are evicted or compacted. It removes those with a lease, which the index forgets.
+   */
+  deletedValue(slot: number, main: number, sub: number): Buffer | undefined {
+    const { index } = this
+    const record = index.olderRecordsEnd(slot) - numbersPerRecord
+    if (record < 0 || index.isLive(slot)) return undefined
+    const isLastPut = index.mainRevisionOf(slot, record) === main && index.subRevisionOf(slot, record) === sub
+    return isLastPut ? this.cache.peek(slot) : undefined
   }
 
   rowInMemory(main: number, sub: number, loaded: LoadedRows): Buffer | undefined {

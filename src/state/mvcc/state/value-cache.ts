@@ -1,5 +1,5 @@
 /**
- * A size-bounded cache of current values, stored outside V8's heap.
+ * A size-bounded cache of current values, and of those that a large deletion has removed, stored outside V8's heap.
  *
  * Values are appended to segments, and each slot records where its value is. A Buffer that `get` returned stays valid,
  * because a dropped segment is reused or freed only if none of its values was ever returned. Otherwise the garbage

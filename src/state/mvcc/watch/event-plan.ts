@@ -6,8 +6,9 @@ import { type KeyIndex, notFound } from '../index/key-index.ts'
 import { skipUnchanged } from '../index/key-tree.ts'
 import type { StoreState } from '../state/state.ts'
 import type { Change } from '../types/change.ts'
-import type { Event } from '../types/key-value.ts'
-import type { RowRef } from '../types/requests.ts'
+import type { Event, KeyValue } from '../types/key-value.ts'
+import type { KeyRow, RowRef } from '../types/requests.ts'
+import { keyRowBytes } from '../types/row.ts'
 import { type ListSize, type RowBatch, RowPlan } from '../types/row-plan.ts'
 import { decodeChange, deletionOf, findPreviousRow, readRows } from './change-reader.ts'
 import type { Watcher } from './watcher.ts'
@@ -18,7 +19,7 @@ const visitsPerTombstone = 8
 
 export interface EventRows {
   readonly change: Change
-  readonly previousRow: Buffer | undefined
+  readonly previousRow: KeyRow | undefined
 }
 
 /** The receiver's sizes, which must be the same for all streams of a hub. */
@@ -191,14 +192,29 @@ async function readEvents(
   const changes = refs.map((ref) =>
     ref.key === undefined ? decodeChange(index, ref, rows[nextRow++] as Buffer, ref.deleted) : deletionOf(ref.key, ref),
   )
+  const cached = changes.map((change, i) => (refs[i]?.hasPrevious ? findCachedPrevious(state, change) : undefined))
   const previousRefs = changes
-    .filter((_, i) => refs[i]?.hasPrevious)
+    .filter((_, i) => refs[i]?.hasPrevious && cached[i] === undefined)
     .map((change) => defined(findPreviousRow(index, change), 'a pinned revision keeps its keys'))
   const previousRows = (await readRows(state, previousRefs)).values()
   return changes.map((change, i) => ({
     change,
-    previousRow: refs[i]?.hasPrevious ? previousRows.next().value : undefined,
+    previousRow: refs[i]?.hasPrevious ? (cached[i] ?? previousRows.next().value) : undefined,
   }))
+}
+
+function findCachedPrevious(state: StoreState, { deleted, kv: { key, modRevision } }: Change): KeyValue | undefined {
+  const { index } = state
+  const slot = deleted ? index.find(key) : -1
+  const record = slot < 0 ? notFound : index.visibleRecordAt(slot, modRevision - 1)
+  if (record === notFound) return undefined
+  const main = index.mainRevisionOf(slot, record)
+  const value = state.deletedValue(slot, main, index.subRevisionOf(slot, record))
+  if (value === undefined) return undefined
+  const [createRevision, version] = [index.createRevisionOf(slot, record), index.versionOf(slot, record)]
+  const kv = { key, createRevision, modRevision: main, version, value, lease: 0n }
+  // A row from a restored snapshot may be longer than its shortest encoding, and the plan has announced its size.
+  return keyRowBytes(kv) === index.rowBytesOf(slot, record) - revisionKeyBytes ? kv : undefined
 }
 
 /**

@@ -125,7 +125,7 @@ export class Compactor {
   }
 
   async #run({ revision, previous, isAwaited }: WaitingCompaction): Promise<void> {
-    const { index, log, pins, stats, waitForTurn } = this.#state
+    const { index, cache, log, pins, stats, waitForTurn } = this.#state
     const { pace, flush, signal, onCompacted, onDropped, onBegin } = this.#options
     const { observer } = pace
     const nowMs = (): number => observer?.nowMs() ?? 0
@@ -157,6 +157,8 @@ export class Compactor {
       next = index.compact(next, { keysMax, rowsMax, revision }, dropped)
       const indexedMs = nowMs()
       for (const [i, main] of dropped.mains.entries()) {
+        const slot = dropped.slots[i] as number
+        if (!index.isLive(slot)) cache.delete(slot)
         log.drop(main, dropped.subs[i] as number, dropped.tombstones[i] as boolean)
       }
       onDropped(dropped)

@@ -9,7 +9,7 @@ import { assert, defined } from '../../../base/assert.ts'
 import { trailerBytes } from '../../../storage/engine/row-envelope.ts'
 import { newestRecord, notFound } from '../index/key-index.ts'
 import type { LoadedRows, StoreState } from '../state/state.ts'
-import { Change } from '../types/change.ts'
+import { Change, isLarge } from '../types/change.ts'
 import { emptyValue, type KeyValue } from '../types/key-value.ts'
 import { decodeRow, packRow, packTombstone } from '../types/row.ts'
 import { type Steps, yieldOnly } from '../types/steps.ts'
@@ -48,6 +48,7 @@ export class Writer {
   #main = 0
   #sub = 0
   #putBytes = 0
+  #deletedBytes = 0
   #undoable = false
   #settling = false
 
@@ -60,7 +61,7 @@ export class Writer {
     assert(this.#sub === 0, 'one request is applied at a time', this.#main)
     this.#main = this.#state.revision + 1
     this.#recordingChanges = this.listener?.listening === true
-    this.#putBytes = 0
+    this.#putBytes = this.#deletedBytes = 0
     this.#undoable = this.#state.mayRollBack = undoable
   }
 
@@ -107,7 +108,7 @@ export class Writer {
     this.#changes.push(new Change(this.#sub - 1, false, kv, previous, live && previous === undefined))
   }
 
-  /** Deletes a live key. */
+  /** Deletes a live key. A large deletion leaves its values in the cache (see `StoreState.deletedValue`). */
   delete(slot: number, loaded: LoadedRows): void {
     const { index, cache, log, usage } = this.#state
     const key = index.slots.keyOf(slot)
@@ -116,7 +117,8 @@ export class Writer {
     const lease = index.slots.leaseOf(slot)
     const previous = this.#recordingChanges ? this.#previous(slot, loaded) : undefined
     if (this.#undoable) this.#undo.push({ slot, known: true, value: cache.get(slot), lease })
-    cache.delete(slot)
+    this.#deletedBytes += index.rowBytesOf(slot, newestRecord)
+    if (lease !== 0n || !isLarge(this.#sub, this.#deletedBytes)) cache.delete(slot)
     index.tombstone(slot, this.#main, this.#sub)
     if (lease !== 0n) this.#moveLease(slot, key, lease, 0n)
     const packed = packTombstone(log.slab, key, this.#main, this.#sub)
