@@ -91,6 +91,10 @@ export class ValueCache {
     return this.#bytes + Math.max(recordBytes(valueBytes), this.#segmentBytes) <= this.#limitBytes
   }
 
+  has(slot: number): boolean {
+    return this.#segmentOf(slot) !== undefined
+  }
+
   /** Returns a view of the slot's value, which must not be modified, and marks the value as recently read. */
   get(slot: number): Buffer | undefined {
     const segment = this.#segmentOf(slot)

@@ -9,10 +9,10 @@ import { type KeyIndex, notFound } from '../index/key-index.ts'
 import { offHeapKeyBytesMax } from '../index/key-store.ts'
 import { LoadedRows, type StoreState } from '../state/state.ts'
 import { Change, changeBytes, changesPerYield, isLarge, messageBytesMax, messageChangesMax } from '../types/change.ts'
-import { emptyValue, type KeyValue, keyValueBytes } from '../types/key-value.ts'
+import { detachKv, emptyValue, type KeyValue, keyValueBytes } from '../types/key-value.ts'
 import type { RowRef } from '../types/requests.ts'
 import { decodeRow } from '../types/row.ts'
-import type { RangeChanges } from './range-changes.ts'
+import { type ChangeRef, isInMemory, type RangeChanges } from './range-changes.ts'
 import type { KeyRange } from './watch-stream.ts'
 
 /** The most previous values that are loaded in one read. */
@@ -71,16 +71,28 @@ export async function readChanges(state: StoreState, from: number): Promise<Chan
   return new ChangeSlice(from, readFromMemory(state, next, read), read.changes)
 }
 
-/** Reads the slice of one range. The caller must have pinned it against compaction ever since its changes were found. */
+/** Reads the slice of one range. The caller must pin it against compaction. */
 export async function readRangeChanges(
   state: StoreState,
   { key, rangeEnd }: KeyRange,
   from: number,
   { refs, upTo }: Pick<RangeChanges, 'refs' | 'upTo'>,
 ): Promise<ChangeSlice> {
-  const rows = await readRows(state, refs)
-  const changes = refs.map((ref, i) => decodeChange(state.index, ref, rows[i] as Buffer, ref.deleted))
+  const inMemory = refs.map((ref) => (isInMemory(state, ref) ? rebuildChange(state, ref) : undefined))
+  const rows = await readRows(
+    state,
+    refs.filter((_, i) => inMemory[i] === undefined),
+  )
+  let nextRow = 0
+  const changes = refs.map((ref, i) => inMemory[i] ?? decodeChange(state.index, ref, rows[nextRow++] as Buffer, false))
   return new ChangeSlice(from, upTo, changes, { key, rangeEnd })
+}
+
+/** Copies the value, because a cached slice would otherwise keep whole segments of the value cache alive. */
+function rebuildChange(state: StoreState, ref: ChangeRef): Change {
+  if (ref.deleted) return deletionOf(state.index.slots.keyOf(ref.slot), ref)
+  const kv = detachKv(defined(state.newestKv(ref.slot, noRows), 'a change in memory has its value', ref))
+  return new Change(ref.sub, false, kv, undefined, kv.createRevision !== kv.modRevision)
 }
 
 /**

@@ -51,6 +51,10 @@ export class ChangeSliceCache {
     return upTo ?? slice.upTo
   }
 
+  dropBefore(revision: number): void {
+    this.#cached = this.#cached.filter(({ slice }) => slice.upTo >= revision)
+  }
+
   clear(): void {
     this.#cached = []
   }

@@ -5,24 +5,28 @@
  * From the compact revision on, the index and a scan of the rows therefore give the same changes.
  */
 import { keyRange } from '../../../base/bytes.ts'
-import { type KeyIndex, notFound } from '../index/key-index.ts'
+import { type KeyIndex, newestRecord, notFound } from '../index/key-index.ts'
 import { type KeySpan, skipUnchanged } from '../index/key-tree.ts'
 import type { StoreState } from '../state/state.ts'
-import { changesPerYield, messageBytesMax, messageChangesMax } from '../types/change.ts'
+import { messageBytesMax, messageChangesMax } from '../types/change.ts'
 import type { RowRef } from '../types/requests.ts'
 import type { KeyRange } from './watch-stream.ts'
 
 /** `findNextChange` gives up on more keys than this, because it runs for many watchers without yielding. */
 const inspectedKeysMax = 64
+/** A search visits every key that may have changed, so it finds the changes of several messages. Sorting them takes a few milliseconds. */
+const searchedChanges = 8192
 
 export interface ChangeRef extends RowRef {
+  readonly slot: number
   readonly deleted: boolean
   readonly bytes: number
 }
 
 /** All changes of a range in some revisions. */
 export interface RangeChanges {
-  /** In revision order, and about as many as fit a watch message. */
+  readonly from: number
+  /** In revision order. */
   readonly refs: readonly ChangeRef[]
   /** The last revision covered. No revision is covered if the first has too many changes to sort. */
   readonly upTo: number
@@ -75,7 +79,28 @@ export async function findRangeChanges(
     }
   }
   oldest.trim()
-  return { refs: oldest.refs, upTo: oldest.upTo, hasMore: oldest.upTo < revision, keysVisited }
+  return { from, refs: oldest.refs, upTo: oldest.upTo, hasMore: oldest.upTo < revision, keysVisited }
+}
+
+/** Returns the changes of the watch message that starts at revision `from`, and the last revision that it covers. */
+export function selectMessage(found: RangeChanges, from: number): Pick<RangeChanges, 'refs' | 'upTo'> {
+  const refs: ChangeRef[] = []
+  let bytes = 0
+  for (const ref of found.refs) {
+    if (ref.main < from) continue
+    const isFull = refs.length >= messageChangesMax || bytes >= messageBytesMax
+    if (isFull && ref.main !== refs.at(-1)?.main) return { refs, upTo: ref.main - 1 }
+    refs.push(ref)
+    bytes += ref.bytes
+  }
+  return { refs, upTo: found.upTo }
+}
+
+/** True if the change needs no row: the index has all of a deletion, and the cache may have a key's newest value. */
+export function isInMemory({ index, cache }: StoreState, { main, sub, slot, deleted }: ChangeRef): boolean {
+  if (deleted) return true
+  const isNewest = index.mainRevisionOf(slot, newestRecord) === main && index.subRevisionOf(slot, newestRecord) === sub
+  return isNewest && cache.has(slot)
 }
 
 /** Selects the oldest changes from keys that arrive in any order. `refs` has every change of those keys up to `upTo`. */
@@ -98,28 +123,20 @@ class OldestChanges {
       const main = index.mainRevisionOf(slot, record)
       if (main > this.upTo) break
       const [sub, deleted] = [index.subRevisionOf(slot, record), index.versionOf(slot, record) === 0]
-      this.refs.push({ main, sub, deleted, bytes: index.rowBytesOf(slot, record) })
-      if (++this.#addedSinceTrim === messageChangesMax) this.trim()
+      this.refs.push({ main, sub, slot, deleted, bytes: index.rowBytesOf(slot, record) })
+      if (++this.#addedSinceTrim === searchedChanges) this.trim()
     }
     return added
   }
 
-  /** Sorts the changes, and drops the revisions that belong in a later message. */
+  /** Sorts the changes, and drops the revisions that do not fit. */
   trim(): void {
     const { refs } = this
     this.#addedSinceTrim = 0
     refs.sort((a, b) => a.main - b.main || a.sub - b.sub)
-    let bytes = 0
-    let revisionStart = 0
-    for (const [i, ref] of refs.entries()) {
-      if (ref.main !== refs[revisionStart]?.main) revisionStart = i
-      const isFull = revisionStart === i && (i >= messageChangesMax || bytes >= messageBytesMax)
-      if (isFull || i >= changesPerYield) {
-        this.upTo = ref.main - 1
-        refs.length = revisionStart
-        return
-      }
-      bytes += ref.bytes
-    }
+    const excess = refs[searchedChanges]
+    if (excess === undefined) return
+    this.upTo = excess.main - 1
+    refs.length = refs.findIndex(({ main }) => main === excess.main)
   }
 }

@@ -51,7 +51,7 @@ async function resume(t: TestContext, fixture: TestStore, request: Partial<Watch
 }
 
 test('a resumed watcher reads only the rows of its range', async (t) => {
-  const fixture = await TestStore.open()
+  const fixture = await TestStore.open({ valueCacheBytes: 0 })
   await putAll(
     fixture,
     Array.from({ length: 6000 }, (_, i) => keyOf('quiet/', i)),
@@ -72,22 +72,45 @@ test('a resumed watcher reads only the rows of its range', async (t) => {
     [keyOf('busy/', 20), keyOf('busy/', 220), 200],
   ] as const) {
     const cost = await resume(t, fixture, { key, rangeEnd, startRevision })
-    assert.deepEqual([cost.events, cost.rows], [events, events], key)
+    assert.deepEqual([cost.events, cost.rows], [events, key === 'one' ? events - 1 : events], key)
     assert.ok(cost.keys < 5000, `${cost.keys} keys were visited for ${key}`)
   }
 })
 
 test('a range that has most of the history is scanned, from its first change', async (t) => {
-  const fixture = await TestStore.open()
+  const fixture = await TestStore.open({ valueCacheBytes: 0 })
   for (const prefix of ['before/', 'dense/'])
-    for (let i = 0; i < 3000; i++) fixture.store.applyPut(putOf(keyOf(prefix, i), 'v'.repeat(300)))
+    for (let i = 0; i < 10_000; i++) fixture.store.applyPut(putOf(keyOf(prefix, i), 'v'))
   await fixture.flush()
   const scan = t.mock.method(fixture.engine, 'scan')
   const hub = hubOf(fixture)
   new Client(hub).stream.create(watchOf({ key: 'dense/', rangeEnd: 'dense0', startRevision: 1 }))
   await untilSynced(hub)
-  assert.equal(scan.mock.callCount(), 4)
-  assert.equal(hub.stats.events, 3000)
+  assert.equal(scan.mock.callCount(), 10)
+  assert.equal(hub.stats.events, 10_000)
+})
+
+test('a replay takes cached values from memory, and searches the index once for several messages', async (t) => {
+  const fixture = await TestStore.open()
+  for (let i = 0; i < 12_000; i++) fixture.store.applyPut(putOf(keyOf('a/', i % 11_000), 'v'))
+  await fixture.flush()
+  const { events, rows, keys } = await resume(t, fixture, { key: 'a/', rangeEnd: 'a0', startRevision: 1 })
+  assert.deepEqual([events, rows], [12_000, 1000])
+  assert.ok(keys < 3 * 11_000, `${keys} keys were visited`)
+})
+
+test('a revision with more changes than a search can hold arrives whole, between the others', async () => {
+  const fixture = await TestStore.open()
+  const keys = Array.from({ length: 9000 }, (_, i) => keyOf('a/', i))
+  for (const some of [['a/z'], keys, ['b'], ['a/']]) await putAll(fixture, some)
+  const hub = hubOf(fixture)
+  const client = new Client(hub)
+  client.stream.create(watchOf({ key: 'a/', rangeEnd: 'a0', startRevision: 1 }))
+  await untilSynced(hub)
+  assert.deepEqual(
+    client.take().flatMap(({ events }) => events.map(({ kv }) => kv.key)),
+    ['a/z', ...keys, 'a/'],
+  )
 })
 
 test('a store that could not be loaded does not take its empty index for an empty history', async () => {
@@ -236,7 +259,7 @@ for (const hasCheckpoint of [false, true]) {
   test(`resumed watchers get the model's events, through compactions and restarts (seed ${seed})`, async () => {
     const engine = Object.assign(new TestEngine(), hasCheckpoint ? { checkpointStorage: new TestCheckpoint() } : {})
     const steps = { keys: 700, writes: 512, values: 512 }
-    const scene = new Scene(await TestStore.open({ engine, steps }), seed)
+    const scene = new Scene(await TestStore.open({ engine, steps, valueCacheBytes: 50_000 }), seed)
     await scene.put(['a/', 'b/', 'c/'].flatMap((prefix) => Array.from({ length: 2000 }, (_, i) => keyOf(prefix, i))))
     for (let restarts = 0; restarts < 3; restarts++) {
       for (let i = 0; i < 50; i++) await scene.step()

@@ -27,6 +27,8 @@ export interface UnsyncedWatchersOptions {
   readonly onFailure: (error: Error) => void
   /** Called when a watcher has caught up and has been removed from this set. */
   readonly onCaughtUp: (watcher: Watcher) => void
+  /** Returns the number of watchers that are behind, but wait for their stream outside this set. */
+  readonly countBlocked: () => number
 }
 
 /** The cost of visiting a watcher to choose a slice and its recipients. */
@@ -80,6 +82,7 @@ export class UnsyncedWatchers {
   /** Drops the cached slices. Call it when no watcher is behind or blocked. */
   clearSliceCache(): void {
     this.#slices.clear()
+    this.#source.forgetSearches()
   }
 
   async close(): Promise<void> {
@@ -152,6 +155,8 @@ export class UnsyncedWatchers {
     const revision = chosen.next
     const unpin = this.#state.pins.pin(revision - 1)
     try {
+      // Slices that nobody needs would survive long enough to cost a full garbage collection.
+      if (this.#queue.size + this.#options.countBlocked() === 1) this.#slices.dropBefore(revision)
       const backlog = { watchers: this.#queue.size, ranges: this.#groups.groupCount }
       const read = () => this.#source.read(chosen, revision, backlog, () => this.#waitForTurn(chosen))
       const slice = await this.#slices.at(revision, chosen, read)

@@ -116,6 +116,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#behind = new UnsyncedWatchers(store.state, this.#source, {
       ...options,
       onCaughtUp: (watcher) => this.registerWatcher(watcher),
+      countBlocked: () => this.#blocked,
     })
     this.#rounds = new WatchRounds(store.state, (watcher) => this.#fallBehind(watcher))
     store.listen(this)
