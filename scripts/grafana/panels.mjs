@@ -111,6 +111,7 @@ export const rows = [
         unit: 'ops',
         queries: [
           [rate('etcd_server_proposals_committed_total'), '{{member}} committed'],
+          [rate('keelson_early_commits_total'), '{{member}} committed early'],
           [rate('etcd_server_proposals_applied_total'), '{{member}} applied'],
           [rate('etcd_server_proposals_failed_total'), '{{member}} failed'],
         ],

@@ -13,6 +13,3 @@ tls:
   # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-production.md#issuers-that-refuse-a-reused-key
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }
-extraFlags:
-  enable-fast-path: true # three voters commit in one round trip; see docs/guides/kubernetes-production.md#early-commit
-  fast-path-max-entry-bytes: 1 # more than three voters use ordinary Raft

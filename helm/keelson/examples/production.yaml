@@ -29,6 +29,3 @@ metrics:
   serviceMonitor: { enabled: true }
   prometheusRule: { enabled: true }
   dashboard: { enabled: true } # found by Grafana's sidecar
-extraFlags:
-  enable-fast-path: true # three voters commit in one round trip; see docs/guides/kubernetes-production.md#early-commit
-  fast-path-max-entry-bytes: 1 # more than three voters use ordinary Raft

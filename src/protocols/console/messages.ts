@@ -196,6 +196,8 @@ export interface MemberStatus {
   /** `p99Ms` covers the last minute. */
   readonly peers: readonly { readonly id: string; readonly connected: boolean; readonly p99Ms: number | null }[]
   readonly certificates: readonly { readonly file: string; readonly notAfterMs: number }[]
+  /** Absent with the default flags. */
+  readonly earlyCommit?: { readonly enabled: boolean } | undefined
   /** Absent without `--enable-fast-path`. `reason` explains why the fast path is closed. */
   readonly fastPath?: { readonly open: boolean; readonly reason: string } | undefined
 }

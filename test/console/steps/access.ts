@@ -161,6 +161,7 @@ export const accessSteps: Steps = {
   async 'the fast path is shown as closed if only one member enables it'({ tab }) {
     await tab.go('cluster')
     await tab.sees(/^closed$/, tab.row('m1'))
+    await tab.sees(/^on$/, tab.row('m1'))
     await tab.sees(/^off$/, tab.row('m2'))
     await tab.inspect('fast-path')
   },

@@ -61,15 +61,17 @@ test('early commit', async (t) => {
     await restartAll('--enable-fast-path', '--fast-path-max-entry-bytes=1')
     await commitEarly(1, () => b.client.put('early', ''))
     const table = await ctl('endpoint', 'status', '-w', 'table')
-    assert.match(table, /FAST PATH +\| EARLY COMMIT.* closed: early commit is faster [^|]+\| +on /s)
+    assert.match(table, /FAST PATH +│ EARLY COMMIT.* closed: early commit is faster [^│]+│ +on /s)
     assert.equal(await countCommits('fast', cluster.running), 0)
   })
 
   await t.test('is turned off by an explicit --enable-fast-path=false', async () => {
     await restartAll('--enable-fast-path=false')
     await transferLeadershipTo(cluster, a)
+    // The leader's setting decides, so members may have committed early during the restarts.
+    const before = await countCommits('early', cluster.running)
     for (let i = 0; i < 10; i++) await b.client.put('early', '')
-    assert.equal(await countCommits('early', cluster.running), 0)
+    assert.equal(await countCommits('early', cluster.running), before)
     assert.equal(await sample('keelson_early_commit_enabled'), 0)
     assert.match(await ctl('endpoint', 'status', '-w', 'json'), /"earlyCommit":\{"enabled":false\}/)
     assert.match(await ctl('doctor'), /early commit is off/)

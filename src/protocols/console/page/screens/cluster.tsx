@@ -33,6 +33,11 @@ function certificateExpiry({ certificates }: MemberStatus) {
   return first && <span title={first.file}>until {new Date(first.notAfterMs).toISOString().slice(0, 10)}</span>
 }
 
+function earlyCommitOf({ earlyCommit }: MemberStatus) {
+  if (earlyCommit === undefined) return <Badge>default</Badge>
+  return earlyCommit.enabled ? <Badge tone="good">on</Badge> : <Badge>off</Badge>
+}
+
 function fastPathOf({ fastPath }: MemberStatus) {
   if (fastPath === undefined) return <Badge>off</Badge>
   return (
@@ -85,6 +90,7 @@ function Members({ members, regions, alarms, atMs }: ClusterUpdate) {
           </div>
         ),
         ...(regions.length > 0 && { Region: regionOf }),
+        ...(members.some(({ status }) => status?.earlyCommit) && { 'Early commit': statusCell(earlyCommitOf) }),
         ...(members.some(({ status }) => status?.fastPath) && { 'Fast path': statusCell(fastPathOf) }),
         Lag: formatLag,
         Database: statusCell(({ dbSize, dbSizeInUse, dbSizeQuota }) => (
