@@ -160,7 +160,11 @@ export const editSteps: Steps = {
     await tab.go('keys//draft/a')
     await tab.click('Edit')
     await tab.dialog.getByLabel('Value').fill('my secret')
-    for (let i = 0; i < 3; i++) await respond(tab, 'dismiss', () => page.keyboard.press('Escape'))
+    for (let i = 0; i < 3; i++) {
+      await respond(tab, 'dismiss', () => page.keyboard.press('Escape'))
+      // The browser closes the dialog on a repeated Escape, and the page opens it again.
+      await tab.dialog.waitFor()
+    }
     await respond(tab, 'dismiss', goBack)
     await page.waitForURL(/#\/keys\/\/draft\/a$/)
     assert.equal(
