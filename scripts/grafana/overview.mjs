@@ -60,6 +60,9 @@ const backupIsBad = `(${backup('failing')} == 1 or ${overdue})`
 const archiveLag = `(${ofComponent('keelson_archive_lag_seconds{$archivers}')} unless ${lastBackup})`
 const archiveLagSecondsMax = 120
 const ageOrNone = `(${backupAge} or ${lastBackup} - 1)`
+const isNotDue = `${ageOrNone} unless ${backupIsBad} unless (${lastBackup} > 0 and ${backup('interval_seconds')})`
+/** Otherwise the only value of the panel could be another cluster's, and Grafana shows no name beside a single value. */
+const hasNoBackups = `${when(responding, -2)} unless ${lastBackup} unless ${archiveLag}`
 
 const firing = 'ALERTS{$components,alertstate="firing",alertname=~"Keelson.*|etcd.*"}'
 /** Exists only if Prometheus evaluates the rule file for a cluster. */
@@ -129,10 +132,10 @@ export const overview = {
           '{{job}}',
         ],
         [`(${ageOrNone} and ${backupIsBad}) or ${archiveLag} > ${archiveLagSecondsMax}`, '{{job}}'],
-        [`${ageOrNone} unless ${backupIsBad} unless (${lastBackup} > 0 and ${backup('interval_seconds')})`, '{{job}}'],
+        [firstOf(isNotDue, hasNoBackups), '{{job}}'],
       ],
       queryColors: ['green', 'red', gray],
-      mappings: { '-1': { text: 'None yet' } },
+      mappings: { '-2': { text: 'No data' }, '-1': { text: 'None yet' } },
     },
     {
       ...verdict,
@@ -247,7 +250,7 @@ export const membersAndRoles = {
       },
       hide: ['Time', 'namespace', 'Value #B', 'Value #C'],
       unit: 'none',
-      columnStyles: { role: { mappings: roles }, size: { unit: 'bytes' } },
+      columnStyles: { ID: { width: 170 }, role: { mappings: roles }, size: { unit: 'bytes' } },
     },
     { title: 'Who leads', type: 'state-timeline', w: 24, h: 5, mappings: roles, queries: [[roleByName, '{{name}}']] },
   ],

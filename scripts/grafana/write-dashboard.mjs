@@ -44,6 +44,7 @@ function defaultsOf(type, { unit = 'short', decimals, noValue, stacked, mappings
     const fill = stacked ? { fillOpacity: 30, stacking: { mode: 'normal' } } : { fillOpacity: 5 }
     return { ...common, custom: { lineWidth: 1, showPoints: 'never', ...fill } }
   }
+  if (type === 'table') return { ...common, custom: { minWidth: 80 } }
   // With colors from thresholds, a timeline would show the thresholds instead of the mapped values.
   if (type !== 'stat') return { ...common, color: { mode: 'fixed', fixedColor: 'text' } }
   // Missing data gets the color of the first step, which is green by default.
@@ -55,29 +56,32 @@ function defaultsOf(type, { unit = 'short', decimals, noValue, stacked, mappings
 function overridesOf({ queryColors = [], columnStyles = {} }) {
   const override = (id, options, properties) => ({
     matcher: { id, options },
-    properties: Object.entries(properties).map(([id, value]) => ({ id, value })),
+    properties: Object.entries(properties).flatMap(([id, value]) => (value === undefined ? [] : { id, value })),
   })
   return [
     ...queryColors.map((fixedColor, i) =>
       override('byFrameRefID', refIdOf(i), { color: { mode: 'fixed', fixedColor } }),
     ),
-    ...Object.entries(columnStyles).map(([name, { unit, mappings }]) =>
+    ...Object.entries(columnStyles).map(([name, { unit, width, mappings }]) =>
       override(
         'byName',
         name,
-        mappings ? { mappings: [valueMapping(mappings)], 'custom.cellOptions': { type: 'color-text' } } : { unit },
+        mappings
+          ? { mappings: [valueMapping(mappings)], 'custom.cellOptions': { type: 'color-text' } }
+          : { unit, 'custom.width': width },
       ),
     ),
   ]
 }
 
-function optionsOf(type, { isFilled }) {
+function optionsOf(type, { isFilled, columns: names }) {
   if (type === 'timeseries') {
     return { legend: { displayMode: 'list', placement: 'bottom' }, tooltip: { mode: 'multi', sort: 'desc' } }
   }
+  if (type === 'table') return { sortBy: [{ displayName: Object.values(names)[0] }] }
   if (type !== 'stat') return {}
   const colorMode = isFilled ? 'background_solid' : 'value'
-  return { reduceOptions: { calcs: ['lastNotNull'] }, colorMode, graphMode: 'none' }
+  return { reduceOptions: { calcs: ['lastNotNull'] }, colorMode, graphMode: 'none', text: { titleSize: 12 } }
 }
 
 /** Merges the rows of all queries that have the same labels, and orders and renames the columns. */

@@ -120,10 +120,10 @@ test('the age of the last backup has exactly one color, which follows the schedu
     ['suspended', backups(500, 0), 'gray', 100],
     ['not yet due', backups(0, 0, 1000), 'gray', -1],
     ['never succeeded', backups(0, 0, 100), 'red', -1],
-    ['only an archive', archive(2), 'green', 2],
+    ['only an archive', { ...members(places.hosts, 'leader'), ...archive(2) }, 'green', 2],
     ['an archive that lags', archive(500), 'red', 500],
     ['an archive does not hide a failure', { ...archive(2), ...backups(500, 1, 100) }, 'red', 100],
-    ['no backups', {}],
+    ['no backups', members(places.hosts, 'leader'), 'gray', -2],
   ]
   const colors = ['green', 'red', 'gray']
   const cases = rows.map(([name, series, color, age]) => ({
