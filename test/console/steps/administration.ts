@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { Client } from '../../../src/client/index.ts'
 import { desktop, type Tab } from '../../support/browser.ts'
-import { eventually } from '../../support/eventually.ts'
 import { type Steps, stored } from './step.ts'
 
 export async function inspectBothSizes(tab: Tab, name: string): Promise<void> {
@@ -168,7 +167,7 @@ export const administrationSteps: Steps = {
     await tab.sees('not responding', page.locator('.card', { hasText: 'All keys, leases' }))
     await page.unrouteAll()
     await bob.auth.revokeRole('ann', 'root')
-    await eventually('the buttons are gone', async () => (await page.locator('main .button').count()) === 0)
+    await page.locator('main .button').first().waitFor({ state: 'detached' })
     assert.deepEqual(downloads, [])
 
     await tab.click('Log out')

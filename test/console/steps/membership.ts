@@ -33,10 +33,7 @@ export const membershipSteps: Steps = {
     await tab.confirm('Block', 'user:ann')
     await tab.sees(/^blocked for/, row)
     await eventually('the client is rejected', () =>
-      ann.auth.rolesOf('ann').then(
-        () => false,
-        ({ message }: Error) => /blocked/.test(message),
-      ),
+      assert.rejects(ann.auth.rolesOf('ann'), /blocked/).then(() => true),
     )
     await tab.go('cluster')
     await tab.sees(/quotas differ.*m3 has 8 MiB/)

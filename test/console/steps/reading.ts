@@ -134,7 +134,7 @@ export const readingSteps: Steps = {
       await tab.sees('Lock, 0 waiting')
       await tab.inspect('locks')
       await tab.click('Revoke lease', tab.row('leads'))
-      await tab.confirm('Revoke', await tab.row('leads').locator('a').innerText())
+      await tab.confirm('Revoke', await tab.row('leads').locator('[data-column=Lease]').innerText())
     }
     await Promise.all([second.election('/elections/shop').campaign('web-2'), revokeLeader()])
     await tab.sees('leads', tab.row('web-2'))

@@ -90,8 +90,9 @@ export function addRemedy(message: string, shown: string): string {
 
 /** A login writes no key, and the screens that other errors refer to are behind it. */
 export function describeLoginError(message: string): string {
-  const lacksQuorum = /^(etcdserver: (no leader|request timed out|leader changed)|context deadline exceeded)/.test(
-    message,
-  )
+  const lacksQuorum =
+    /^(etcdserver: (no leader|request timed out|leader changed)|keelson: this member cannot reach a leader|context deadline exceeded)/.test(
+      message,
+    )
   return lacksQuorum ? `Logging in needs a quorum, and this member has none now. ${doctor}` : message
 }
