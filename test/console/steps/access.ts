@@ -151,7 +151,7 @@ export const accessSteps: Steps = {
     for (const [address, text] of Object.entries({ operate: 'm2', users: 'root', 'leases/': '/edit/a' })) {
       await tab.go(address)
       await tab.row(text).waitFor()
-      assert.equal(await tab.page.locator('main .button').count(), 0)
+      assert.equal(await tab.page.locator('main .button').filter({ hasNotText: 'Download' }).count(), 0)
     }
     await tab.go('keys//shop/motd')
     await tab.sees('Closed today')

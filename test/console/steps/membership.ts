@@ -42,10 +42,14 @@ export const membershipSteps: Steps = {
   async 'a login without a quorum names the cause and a remedy outside the console'({ tab, cluster }) {
     const others = cluster.members.slice(1)
     await tab.click('Log out')
+    await tab.sees('as a user of the cluster')
     await Promise.all(others.map((member) => member.kill()))
-    await tab.submit('Log in', { User: 'bob', Password: 'secret' })
-    await tab.sees('Logging in needs a quorum', tab.dialog)
-    await Promise.all(others.map((member) => member.start()))
+    try {
+      await tab.submit('Log in', { User: 'bob', Password: 'secret' })
+      await tab.sees('Logging in needs a quorum', tab.dialog)
+    } finally {
+      await Promise.all(others.map((member) => member.start()))
+    }
     await cluster.leader()
     await tab.finish('Log in', { User: 'bob', Password: 'secret' })
     await tab.go('users')
