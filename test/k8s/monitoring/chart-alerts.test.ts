@@ -21,11 +21,14 @@ let prometheus: Prometheus
 const kubectl = (...words: string[]) => release.plane.kubectl(...words)
 const values = async (query: string) => (await prometheus.query(query)).map(({ value }) => value)
 const isRelevant = ({ labels }: { labels: Labels }) => !latencyAlerts.test(labels['alertname'] ?? '')
+/** These alerts follow any fault that lasts. */
+const isCatchAll = ({ labels }: { labels: Labels }) => /^Keelson(NotSettled|Degraded)$/.test(labels['alertname'] ?? '')
 const describe = (labels: Labels) => `${labels['job']?.replace(jobPrefix, '')}: ${labels['alertname']}`
 
-/** Shortens the ranges over which counters grow. Thresholds and selectors stay. */
+/** Shortens the ranges over which counters grow and conditions linger. Thresholds and selectors stay. */
 function shortenRanges(rule: Rule): Rule {
-  return { ...rule, expr: rule.expr.replaceAll(/(?<=\b(?:rate|increase)\([^[]+)\[\w+\]/g, '[20s]') }
+  const expr = rule.expr.replaceAll(/(?<=keelson_controller_condition\{[^}]+\})\[2m\]/g, '[8s]')
+  return { ...rule, expr: expr.replaceAll(/(?<=\b(?:rate|increase)\([^[]+)\[\w+\]/g, '[20s]') }
 }
 
 /** Also shortens the wait. `KeelsonMemberAway` has no `for`, and waits by counting the steps of a subquery. */
@@ -44,7 +47,9 @@ function waitForValue(query: string, expected: number): Promise<void> {
 async function waitForAlerts(...expected: string[]): Promise<void> {
   await prometheus.awaitEvaluation()
   const read = async () => {
-    const alerts = (await prometheus.alerts()).filter(isRelevant)
+    const alerts = (await prometheus.alerts())
+      .filter(isRelevant)
+      .filter((alert) => expected.length === 0 || !isCatchAll(alert))
     return alerts.map(({ labels, state }) => `${describe(labels)} ${state}`).sort()
   }
   await prometheus.until('the expected alerts fire', read, expected.map((alert) => `${alert} firing`).sort())
@@ -136,7 +141,11 @@ test('an unreachable member puts the quorum at risk', { skip }, async () => {
 })
 
 test('the quorum is reported as lost when two pods or all pods are pending', { skip }, async () => {
-  const quorumLost = ['keelson: etcdInsufficientMembers', 'keelson-controller: KeelsonMembershipNotSynced']
+  const quorumLost = [
+    'keelson: etcdInsufficientMembers',
+    'keelson-controller: KeelsonMembershipNotSynced',
+    'keelson-controller: KeelsonUnavailable',
+  ]
   const nodes = (await kubectl('get', 'nodes', '--output=name')).trim().split('\n')
   await kubectl('cordon', ...nodes)
   await kubectl('delete', 'pod', 'keelson-1', 'keelson-2', '--grace-period=1')
@@ -157,6 +166,12 @@ test('the first replacement of a member raises its alert', { skip }, async () =>
 
 test('none of these faults has raised an alert for the other release', { skip }, async () => {
   assert.deepEqual(await history(`job=~"${jobPrefix}keelson-b.*"`), [])
+})
+
+test('a hibernated release raises no alert', { skip }, async () => {
+  await release.plane.scale(0)
+  await waitForValue(`absent(up{${members}})`, 1)
+  await waitForAlerts()
 })
 
 test('an archiver that is unreachable or has no pod raises only its own alert', { skip }, async () => {
