@@ -398,6 +398,14 @@ export const mutants: readonly Mutant[] = [
       'watcher.next > this.#state.compactRevision',
     ],
   }),
+  ...mutate('state/mvcc/watch/slice-source.ts', {
+    'a watcher skips compacted changes': [' || watcher.next < compactRevision', ''],
+    'an unloaded store reports no changes': ['!this.#hasIndex || watcher.next', 'watcher.next'],
+  }),
+  ...mutate('state/mvcc/index/key-tree.ts', {
+    'a split forgets the last change': ['keep === leafSlots ? 0 : leaf.changedAt', '0'],
+    'a merge forgets the last change': ['leaf.changedAt = Math.max(leaf.changedAt, changedAt)', ''],
+  }),
   ...mutate('state/mvcc/quota/usage-tracker.ts', {
     'the key at the cursor is counted twice': ['key >= counter.cursor', 'key > counter.cursor'],
     'the used allowance is not stored': ['this.onAllowanceChange?.(counter)', ''],

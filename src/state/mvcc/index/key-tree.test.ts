@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
 import { KeySlots } from './key-slots.ts'
-import { KeyTree } from './key-tree.ts'
+import { KeyTree, skipUnchanged } from './key-tree.ts'
 
 const everything = { from: '', to: undefined }
 const jobs = Array.from({ length: 20_000 }, (_, i) => `jobs/${String(i).padStart(10, '0')}`)
@@ -59,4 +59,36 @@ test('the sparse leaves of a checkpoint are merged when it is loaded', () => {
   for (const part of parts) tree.appendPart(part)
   tree.finishParts()
   assertHolds(tree, table, keys)
+})
+
+test('a scan for changes finds a changed key wherever splits and merges have moved it', () => {
+  for (const changed of [100, 400].map((i) => jobs[2 * i] as string)) {
+    const table = new KeySlots()
+    const tree = new KeyTree(table)
+    const keys = jobs.slice(0, 1024)
+    const assertFound = (): void => {
+      const slots: number[] = []
+      tree.collect(everything, keys.length, slots, skipUnchanged(7))
+      assert.ok(slots.some((slot) => table.keyOf(slot) === changed))
+    }
+    for (const key of keys.filter((_, i) => i % 2 === 0)) tree.insert(key, allocate(table, key), true)
+    tree.recordChange(changed, 7, 0)
+    for (const key of keys.filter((_, i) => i % 2 === 1)) tree.insert(key, allocate(table, key), true)
+    assertFound()
+    for (const key of keys.filter((key, i) => key !== changed && i % 50 !== 1)) tree.remove(key, true)
+    assert.equal(tree.leafCount, 1)
+    assertFound()
+  }
+})
+
+test('a leaf that absorbs its neighbor takes over its last change', () => {
+  const table = new KeySlots()
+  const tree = new KeyTree(table)
+  const keys = jobs.slice(0, 513)
+  for (const key of keys) tree.insert(key, allocate(table, key), true)
+  tree.recordChange(keys[512] as string, 7, 0)
+  for (const key of keys.slice(1, 512)) tree.remove(key, true)
+  const slots: number[] = []
+  tree.collect(everything, keys.length, slots, skipUnchanged(7))
+  assert.deepEqual([tree.leafCount, slots.length], [1, 2])
 })

@@ -113,6 +113,21 @@ test('a revision with more changes than a search can hold arrives whole, between
   )
 })
 
+test('a blocked watcher is canceled if a compaction has erased its changes from the index', async () => {
+  const fixture = await TestStore.open()
+  const { store } = fixture
+  const hub = hubOf(fixture)
+  const client = new Client(hub, 1)
+  client.stream.create(watchOf({ key: 'key', rangeEnd: '' }))
+  store.applyPut(putOf('key', 'v'))
+  store.applyDeleteRange({ key: 'key', rangeEnd: '', prevKv: false })
+  store.applyPut(putOf('other', 'v'))
+  hub.flush()
+  await store.applyCompaction(4).ok?.finished
+  await untilSynced(hub, [client])
+  assert.equal(client.take().at(-1)?.compactRevision, 4)
+})
+
 test('a store that could not be loaded does not take its empty index for an empty history', async () => {
   const fixture = await TestStore.open()
   fixture.store.applyPut(putOf('key', 'v'))
