@@ -117,6 +117,11 @@ export interface AlarmRequest {
   readonly memberId: bigint
   /** When listing, NONE selects all alarm types. */
   readonly alarm: AlarmType
+  /**
+   * A Keelson extension: the limit that raises a NOSPACE alarm, `quota` or `memory`. Members report it, and store the same
+   * alarm with and without it.
+   */
+  readonly spaceLimit: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -124,6 +129,7 @@ export interface AlarmRequestInit {
   readonly action?: AlarmAction | undefined
   readonly memberId?: bigint | undefined
   readonly alarm?: AlarmType | undefined
+  readonly spaceLimit?: string | undefined
 }
 
 export const AlarmRequest: Codec<AlarmRequest, AlarmRequestInit> = {
@@ -167,6 +173,9 @@ export function sizeAlarmRequest(m: AlarmRequestInit): number {
   if (m.alarm !== undefined && m.alarm !== 0) {
     bytes += 1 + sizeInt32(m.alarm)
   }
+  if (m.spaceLimit !== undefined && m.spaceLimit !== '') {
+    bytes += 2 + sizeUtf8(m.spaceLimit)
+  }
   return bytes
 }
 
@@ -184,20 +193,27 @@ export function writeAlarmRequest(m: AlarmRequestInit, buffer: Buffer, start: nu
     buffer[at++] = 24
     at = writeInt32(buffer, at, m.alarm)
   }
+  if (m.spaceLimit !== undefined && m.spaceLimit !== '') {
+    buffer[at++] = 194
+    buffer[at++] = 62
+    at = writeUtf8(buffer, at, m.spaceLimit)
+  }
   return at
 }
 
-const fieldsOfAlarmRequest: FieldNames = { 1: 'action', 2: 'memberID', 3: 'alarm' }
+const fieldsOfAlarmRequest: FieldNames = { 1: 'action', 2: 'memberID', 3: 'alarm', 1000: 'spaceLimit' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readAlarmRequest(r: Reader, earlier?: AlarmRequest): AlarmRequest {
   let action: AlarmAction = 0
   let memberId: bigint = 0n
   let alarm: AlarmType = 0
+  let spaceLimit: string = ''
   if (earlier !== undefined) {
     action = earlier.action
     memberId = earlier.memberId
     alarm = earlier.alarm
+    spaceLimit = earlier.spaceLimit
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -211,11 +227,14 @@ export function readAlarmRequest(r: Reader, earlier?: AlarmRequest): AlarmReques
       case 24:
         alarm = r.int32() as AlarmType
         break
+      case 8002:
+        spaceLimit = r.utf8()
+        break
       default:
         r.skip(tag, 'etcdserverpb.AlarmRequest', fieldsOfAlarmRequest)
     }
   }
-  return { action, memberId, alarm }
+  return { action, memberId, alarm, spaceLimit }
 }
 
 export function createAlarmRequest(init?: AlarmRequestInit): AlarmRequest {
@@ -223,6 +242,7 @@ export function createAlarmRequest(init?: AlarmRequestInit): AlarmRequest {
     action: init?.action ?? 0,
     memberId: init?.memberId ?? 0n,
     alarm: init?.alarm ?? 0,
+    spaceLimit: init?.spaceLimit ?? '',
   }
 }
 
@@ -231,6 +251,7 @@ export function toJsonAlarmRequest(m: AlarmRequestInit, _lists?: ListsToJson): J
   if (m.action !== undefined && m.action !== 0) json['action'] = toEnum(m.action, AlarmActionName)
   if (m.memberId !== undefined && m.memberId !== 0n) json['memberID'] = String(m.memberId)
   if (m.alarm !== undefined && m.alarm !== 0) json['alarm'] = toEnum(m.alarm, AlarmTypeName)
+  if (m.spaceLimit !== undefined && m.spaceLimit !== '') json['spaceLimit'] = m.spaceLimit
   return json
 }
 
@@ -241,6 +262,7 @@ export function fromJsonAlarmRequest(json: unknown, depth = 0): AlarmRequest {
     action: fromEnum(pick(from, 'action', 'action'), 'etcdserverpb.AlarmRequest.action', AlarmAction) as AlarmAction,
     memberId: fromUint64(pick(from, 'memberID', 'memberID'), 'etcdserverpb.AlarmRequest.memberID'),
     alarm: fromEnum(pick(from, 'alarm', 'alarm'), 'etcdserverpb.AlarmRequest.alarm', AlarmType) as AlarmType,
+    spaceLimit: fromText(pick(from, 'spaceLimit', 'spaceLimit'), 'etcdserverpb.AlarmRequest.spaceLimit'),
   }
 }
 

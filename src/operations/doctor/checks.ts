@@ -19,6 +19,7 @@ import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
 import { findDirectoryMismatches, history, keptData } from './history.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
+import { explainNoSpace } from './no-space.ts'
 import { quorum } from './quorum.ts'
 import { votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
@@ -165,12 +166,6 @@ function learners({ view: { members, regions } }: Evidence): readonly Finding[] 
 const noMajorityAdvice =
   'do not replace any member yet: run keelsonctl snapshot save on each (with --endpoints or --pod), and see docs/runbooks.md#members-have-different-data'
 
-/** False for etcd. Without metrics, the default of `--auto-disarm-nospace` is assumed. */
-function clearsNoSpace(view: MemberView | undefined): boolean {
-  if (view === undefined || (readRelease(view) === undefined && view.status?.origin === undefined)) return false
-  return view.metrics?.sum(checkedMetrics.autoDisarm) !== 0
-}
-
 function alarms({ view: { members, alarms: raised } }: Evidence): readonly Finding[] {
   if (raised === undefined) {
     return [clusterFinding('alarms', 'note', 'cannot list alarms: this requires a voting member with a quorum')]
@@ -180,16 +175,7 @@ function alarms({ view: { members, alarms: raised } }: Evidence): readonly Findi
     const view = members.find(({ member }) => member.id === memberId)
     const member = view === undefined ? memberId.toString(16) : getMemberDisplayName(view.member)
     const common = { check: 'alarms', severity: 'critical', member } as const
-    if (alarm === AlarmType.NOSPACE) {
-      const finding =
-        'NOSPACE: the quota or the memory budget was used up, and the cluster rejects writes that add data'
-      // The leader clears the alarm of a member that is down.
-      const leader = members.find(({ member, status }) => status?.leader === member.id)
-      const advice = clearsNoSpace(view?.status === undefined ? leader : view)
-        ? 'find the largest prefix with keelsonctl weigh, delete unused keys and compact: the alarm clears by itself once a compaction leaves a tenth free. To raise the limit instead, see docs/runbooks.md#alarm-raised'
-        : 'find the largest prefix with keelsonctl weigh, delete unused keys and compact, or raise the limit that the quota or memory check reports; then keelsonctl alarm disarm'
-      return { ...common, finding, advice }
-    }
+    if (alarm === AlarmType.NOSPACE) return { ...common, ...explainNoSpace(memberId, members) }
     if (isSupersededAlarm({ memberId, alarm })) {
       const finding =
         'CORRUPT: a promoted standby has replaced this cluster, which rejects writes, linearizable reads and lease renewals'

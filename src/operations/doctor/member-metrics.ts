@@ -12,6 +12,7 @@ export const checkedMetrics = {
   startTime: 'process_start_time_seconds',
   fsync: 'etcd_disk_wal_fsync_duration_seconds',
   memoryHeadroom: 'keelson_memory_headroom_ratio',
+  noSpaceLimit: 'keelson_nospace_limit_info',
   autoDisarm: 'keelson_auto_disarm_nospace_enabled_count',
   compactToFit: 'keelson_compact_to_fit_enabled_count',
   currentValues: 'keelson_compact_to_fit_current_values_ratio',

@@ -417,6 +417,11 @@ const keelson = {
     'keelson_memory_headroom_ratio',
     'Unused fraction of the memory budget for keys, revisions, leases and users. At 0 the member raises NOSPACE.',
   ),
+  noSpaceLimit: gauge(
+    'keelson_nospace_limit_info',
+    'Always 1. For each NOSPACE alarm, the member and the limit that raised it: quota or memory.',
+    ['server_id', 'limit'],
+  ),
   autoDisarmEnabled: gauge(
     'keelson_auto_disarm_nospace_enabled_count',
     'Whether this member clears a NOSPACE alarm by itself after a compaction (--auto-disarm-nospace).',

@@ -65,6 +65,8 @@ export const stateNames = {
   scrubRecord: 'scrub.progress',
   /** The ages of revisions, for automatic compaction. */
   revisionSamples: 'revision.samples',
+  /** Which limit raised each NOSPACE alarm. */
+  alarmLimits: 'nospace.limits',
 } as const
 
 /** The entries of the WAL's directory, apart from its segments. Peers recognize the data directory by `directoryId`. */

@@ -75,6 +75,9 @@ export function dispatchEvent(
     case 'sourceChangesCopied':
       member.replica?.onCopied()
       break
+    case 'spaceAlarmRaised':
+      member.background.alarmLimits.onRaised(event.memberId, event.limit)
+      break
     case 'alarmsChanged':
       member.onAlarms()
       break

@@ -10,6 +10,7 @@ import { generateSteps } from './generate-steps.ts'
 const excluded: readonly (readonly [feature: RegExp, reason: string])[] = [
   [/^Observe /, 'blocks until another client acts'],
   [/^Status .*withOrigin/, 'etcd does not have this field'],
+  [/^Alarm .*spaceLimit/, 'etcd does not have this field'],
   [/^Authenticate .*forRescue/, 'etcd does not have this field'],
   [/^Downgrade .*ENABLE/, 'stops the server at its next restart'],
 ]

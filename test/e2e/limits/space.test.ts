@@ -7,7 +7,8 @@ import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/main
 import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { KeelsonProcess, type LogLine } from '../../support/keelson-process.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const noSpace = /etcdserver: mvcc: database space exceeded/
@@ -86,6 +87,23 @@ test('--auto-disarm-nospace=false: the alarm must be disarmed manually, as in et
   assert.match((await client.call(methods.status, {})).errors.join(), /alarm:NOSPACE/)
   await client.call(methods.alarm, { action: AlarmAction.DEACTIVATE, memberId, alarm: AlarmType.NOSPACE })
   await client.put('k', 'x')
+})
+
+test('the log and doctor name the limit that raised the alarm, also at another member and after a restart', async () => {
+  await using cluster = await startCluster({ members: 2, args: ['--quota-backend-bytes=1000000'] })
+  const [raiser, other] = [cluster.member(0), cluster.member(1)]
+  // The store stays almost empty, so its usage does not show the limit.
+  await assert.rejects(raiser.client.put('large', randomBytes(1_100_000)), noSpace)
+  const namesQuota = (start: string) => (line: LogLine) =>
+    line.msg.startsWith(start) &&
+    /storage quota/.test(String(line['limit'])) &&
+    line['alarm-member-id'] === raiser.idHex
+  await other.running.waitForLine(namesQuota('the NOSPACE alarm was raised'))
+  await Promise.all(cluster.members.map((member) => member.stop()))
+  await cluster.startAll()
+  await other.running.waitForLine(namesQuota('the NOSPACE alarm is still raised'))
+  const { stdout } = await runKeelsonctl([`--endpoints=${other.endpoint}`, 'doctor'])
+  assert.match(stdout, new RegExp(`${raiser.name} NOSPACE: the storage quota \\(--quota-backend-bytes\\) was used up`))
 })
 
 test('disk space is reclaimed automatically after a compaction', async () => {

@@ -5,7 +5,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
-import { AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
+import { AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { services } from '../../../generated/services.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import { BoundedLabels } from '../../../platform/telemetry/bounded-labels.ts'
@@ -116,7 +116,10 @@ export function refreshLabeledMetrics(metrics: Metrics, host: Host): void {
   metrics.knownPeers.clear()
   for (const { id } of member.cluster.members()) metrics.knownPeers.with(own, hexId(id)).value = 1
   for (const { cell } of metrics.alarms.entries()) cell.value = 0
+  metrics.noSpaceLimit.clear()
   for (const { memberId, alarm } of member.maintenance.alarms()) {
+    const limit = alarm === AlarmType.NOSPACE ? member.background.alarmLimits.limitOf(memberId) : undefined
+    if (limit !== undefined) metrics.noSpaceLimit.with(hexId(memberId), limit).value = 1
     metrics.alarms.with(hexId(memberId), `${AlarmTypeName[alarm]}`).value = 1
   }
   refreshPeerMetrics(metrics, host)

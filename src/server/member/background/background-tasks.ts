@@ -4,6 +4,7 @@ import type { EngineSizes } from '../../../storage/engine/engine.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { Scrubber } from '../scrub/scrubber.ts'
+import { AlarmLimits } from '../space/alarm-limits.ts'
 import { AutoCompactor } from '../space/auto-compactor.ts'
 import { getCompactionLimit } from '../space/compaction-hold.ts'
 import { FitCompactor } from '../space/fit-compactor.ts'
@@ -43,6 +44,7 @@ type BackgroundParts = Pick<
 export class BackgroundTasks {
   readonly fullScans: FullScanOperations
   readonly space: SpaceQuota
+  readonly alarmLimits: AlarmLimits
   readonly fit: FitCompactor
   readonly memory: MemoryGuard
   readonly corruption: CorruptionCheck
@@ -62,6 +64,12 @@ export class BackgroundTasks {
     this.fullScans = new FullScanOperations({ ...parts, isDiskStalled: () => parts.consensus.disk.isStalled })
     this.memory = parts.memory
     this.space = createSpaceQuota(parts, isLeader, this.memory)
+    this.alarmLimits = new AlarmLimits({
+      files: parts.files,
+      directory: parts.machine.engine.directory,
+      logger: parts.logger,
+      raised: () => parts.machine.alarms.list(AlarmType.NOSPACE).map(({ memberId }) => memberId),
+    })
     this.fit = new FitCompactor(parts, this.space)
     this.#reclaimer = new SpaceReclaimer(parts)
     this.#compactor = createCompactor(parts, () => this.compactionLimit)
@@ -73,6 +81,7 @@ export class BackgroundTasks {
     this.corruption.start()
     this.scrubber.start()
     this.space.logQuota()
+    this.alarmLimits.start()
   }
 
   /** Stops the tasks that make proposals. */
@@ -84,7 +93,12 @@ export class BackgroundTasks {
 
   /** Resolves once no background task uses the engine. */
   async close(): Promise<void> {
-    await Promise.all([this.#reclaimer.stop(), this.#compactor.close(), this.scrubber.close()])
+    await Promise.all([
+      this.#reclaimer.stop(),
+      this.#compactor.close(),
+      this.scrubber.close(),
+      this.alarmLimits.close(),
+    ])
   }
 
   onLeader(isLeader: boolean): void {
@@ -221,7 +235,7 @@ function createCorruptionCheck(
 }
 
 function raiseCorrupt({ consensus, logger }: BackgroundParts, memberId: bigint): void {
-  const value = { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.CORRUPT }
+  const value = { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.CORRUPT, spaceLimit: '' }
   consensus.propose({ case: 'alarm', value }, (error) => {
     if (error !== undefined) logger.warn('failed to raise alarm', { error })
   })

@@ -83,8 +83,11 @@ export class DiskStallHandler {
   #testOtherDisks(): void {
     const { disk, logger, hasUncommittedEntries, propose } = this.#options
     if (disk.heldTicks > 0 || hasUncommittedEntries()) return
-    propose({ case: 'alarm', value: { action: AlarmAction.GET, memberId: 0n, alarm: AlarmType.NONE } }, (error) => {
-      if (error !== undefined) logger.debug('the entry that tests the other disks was not applied here', { error })
-    })
+    propose(
+      { case: 'alarm', value: { action: AlarmAction.GET, memberId: 0n, alarm: AlarmType.NONE, spaceLimit: '' } },
+      (error) => {
+        if (error !== undefined) logger.debug('the entry that tests the other disks was not applied here', { error })
+      },
+    )
   }
 }

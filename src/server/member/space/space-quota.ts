@@ -19,6 +19,7 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
+import type { SpaceLimit } from '../../../base/space-limits.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'
@@ -167,7 +168,7 @@ export class SpaceQuota {
   #disarm(memberId: bigint): void {
     const { propose, logger, quotaBytes, logicalBytes } = this.#options
     this.#disarming = true
-    const value = { action: AlarmAction.DEACTIVATE, memberId, alarm: AlarmType.NOSPACE }
+    const value = { action: AlarmAction.DEACTIVATE, memberId, alarm: AlarmType.NOSPACE, spaceLimit: '' }
     propose({ case: 'alarm', value }, (error) => {
       this.#disarming = false
       const logFields = {
@@ -189,12 +190,14 @@ export class SpaceQuota {
     })
     this.#awaitingAlarm = true
     const logFields = { 'quota-size-bytes': quotaBytes, 'db-size-in-use-bytes': logicalBytes() }
-    if (memoryUsage() < 1) logger.warn('message exceeded backend quota; raising alarm', logFields)
+    const spaceLimit: SpaceLimit = memoryUsage() < 1 ? 'quota' : 'memory'
+    if (spaceLimit === 'quota') logger.warn('message exceeded backend quota; raising alarm', logFields)
     else {
       const advice = 'compact, delete keys and compact again, or give the members more memory'
       logger.warn('keys, revisions and leases have used up the memory budget; raising alarm', { ...logFields, advice })
     }
-    propose({ case: 'alarm', value: { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.NOSPACE } }, (error) => {
+    const value = { action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.NOSPACE, spaceLimit }
+    propose({ case: 'alarm', value }, (error) => {
       this.#raising = undefined
       onFinished()
       if (error !== undefined) logger.warn('failed to raise alarm', { error })

@@ -19,6 +19,7 @@ export type ApplyEvent =
   /** A member has announced its origin and its directory. It needs a reply if its records lack an update. */
   | { readonly type: 'announced'; readonly needsReply: boolean }
   | { readonly type: 'alarmsChanged' }
+  | { readonly type: 'spaceAlarmRaised'; readonly memberId: bigint; readonly limit: string }
   | { readonly type: 'leaseGranted'; readonly lease: Lease }
   | { readonly type: 'leaseCheckpointed'; readonly lease: Lease }
   | { readonly type: 'leaseRevoked'; readonly id: bigint }

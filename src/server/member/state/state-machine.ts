@@ -17,7 +17,7 @@ import { type Reason, RequestError } from '../../../base/errors.ts'
 import { decodeConfChange, MalformedConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { type ConfState, isConfChangeV1, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
-import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
+import { AlarmAction, AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
@@ -537,7 +537,9 @@ export class StateMachine {
         return { ok: undefined }
       }
       case 'alarm': {
-        const { action, memberId, alarm } = request.value
+        const { action, memberId, alarm, spaceLimit } = request.value
+        if (action === AlarmAction.ACTIVATE && alarm === AlarmType.NOSPACE)
+          this.#events.push({ type: 'spaceAlarmRaised', memberId, limit: spaceLimit })
         if (action !== AlarmAction.GET) this.#events.push({ type: 'alarmsChanged' })
         return { ok: { alarms: this.#applyAlarm(action, memberId, alarm), revision: this.store.revision } }
       }
