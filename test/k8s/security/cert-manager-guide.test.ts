@@ -136,7 +136,7 @@ test('the CAs outlast an uninstallation, a change of their keeper and its rollba
   assert.equal(removals.length, sides.length)
   for (const command of removals) await shell(command)
   assert.doesNotMatch(await release.upgrade('tls.certManager.caKeeper='), /delete certificate/)
-  assert.doesNotMatch(await shell('kubectl get certificates -o name'), /-ca$/m)
+  assert.doesNotMatch(await shell('kubectl get certificates,certificaterequests -o name'), /-ca\b/)
   const former = await manager.read('keelson-client-tls')
   await manager.renew('keelson-client')
   await waitForRenewal('client', former)
