@@ -50,7 +50,11 @@ export const membershipSteps: Steps = {
     } finally {
       await Promise.all(others.map((member) => member.start()))
     }
-    await cluster.leader()
+    await using bob = new Client({
+      endpoints: [cluster.member(0).endpoint],
+      credentials: { user: 'bob', password: 'secret' },
+    })
+    await eventually('the quorum is back', () => bob.auth.users())
     await tab.finish('Log in', { User: 'bob', Password: 'secret' })
     await tab.go('users')
     await tab.click('Disable authentication')
