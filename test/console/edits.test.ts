@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
-import { enableTestAuth } from '../e2e/security/auth-setup.ts'
 import { chromiumPath } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
 import { fullFormOnly } from '../support/full-form.ts'
@@ -16,9 +15,18 @@ const permissionSteps: Steps = {
   async 'an undo covers all keys that the user may read, and says so if there are others'({ tab, client, cluster }) {
     await write(client, { 'ann/a': '1', 'bob/a': '1' })
     await write(client, { 'ann/b': '2', 'shared/b': '2' })
-    await enableTestAuth(cluster.member(0).endpoint)
+    await client.auth.addRole('team')
+    for (const prefix of ['ann/', 'shared/'])
+      await client.auth.grantPermission('team', 'readwrite', prefix, { prefix: true })
+    for (const [user, role] of [
+      ['root', 'root'],
+      ['ann', 'team'],
+    ] as const) {
+      await client.auth.addUser(user, `${user}pw`)
+      await client.auth.grantRole(user, role)
+    }
+    await client.auth.enable()
     await using root = new Client({ endpoints: cluster.endpoints, credentials: { user: 'root', password: 'rootpw' } })
-    await root.auth.grantPermission('r', 'readwrite', 'shared/', { prefix: true })
     await tab.go('changes/ann/')
     await tab.page.reload()
     await tab.finish('Log in', { User: 'ann', Password: 'annpw' })
