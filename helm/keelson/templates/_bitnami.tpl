@@ -1,6 +1,6 @@
 {{/*
 A parent chart that embedded Bitnami's etcd chart passes that chart's values, together with keys of its own. The chart applies or rejects
-each one that affects data, placement, access or resources, and ignores the rest. docs/guides/migration.md#values lists all three kinds.
+each one that affects data, placement, access or resources, and ignores the rest. docs/guides/migration-bitnami.md lists the applied ones.
 */}}
 
 {{/* Non-empty if Bitnami's values turn authentication on. `create` is true by default there, so a password alone does too. */}}
