@@ -57,6 +57,7 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   healthFailures: notHappened,
   leaseExpired: notHappened,
   alarms: notHappened,
+  noSpaceLimit: notHappened,
   watchSendProgress: 'the first notice comes after ten minutes',
   backendRebalance: noPartOf,
   backendSpill: noPartOf,
