@@ -12,7 +12,8 @@ import {
 
 const at = (minute: number): Date => new Date(minute * 60_000)
 const nowMs = at(60).getTime()
-const exit = { terminated: { exitCode: 1, message: 'saving\nError: access denied\n' } }
+const advice = 'Likely cause: none.\nTo check the cluster, run: keelsonctl doctor --cacert=/in/the/pod\n'
+const exit = { terminated: { exitCode: 1, message: `saving\nError: access denied\n${advice}` } }
 const failed = { conditions: [{ type: 'Failed', status: 'True', message: 'too many attempts' }] }
 const succeeded = { status: { lastSuccessfulTime: at(30) } }
 

@@ -1,5 +1,6 @@
 /** Explains why the pod of a backup, an archiver or a reader does not run. */
 import type { V1ContainerStatus, V1Pod } from '@kubernetes/client-node'
+import { removeTimeoutAdvice } from '../shared/timeout-advice.ts'
 
 /** Long enough to add a node and to pull the image. */
 export const podStartTimeoutMs = 300_000
@@ -33,7 +34,9 @@ export function findExitError(pod: V1Pod | undefined, container: string): string
   // An eviction is reported on the pod.
   if (pod?.status?.message || exit === undefined || exit.exitCode === 0) return pod?.status?.message
   if (exit.reason === 'OOMKilled') return 'it exceeded backup.resources.limits.memory'
-  const error = exit.message?.split(/^Error: /m).at(-1)
+  const error = removeTimeoutAdvice(exit.message ?? '')
+    .split(/^Error: /m)
+    .at(-1)
   return error?.trim().replace(/\s*\n\s*/g, ' ') || `it exited with code ${exit.exitCode}`
 }
 

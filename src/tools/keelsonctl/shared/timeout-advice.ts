@@ -33,6 +33,11 @@ export function adviseOnTimeout(
   return explain(timeoutCause ?? `${lostQuorum} (--command-timeout is ${formatGoDuration(globals['command-timeout'])})`)
 }
 
+/** For the output of a pod, whose connection flags would not work on the reader's machine. */
+export function removeTimeoutAdvice(output: string): string {
+  return output.replace(/^Likely cause: .*/ms, '')
+}
+
 function listChain(error: unknown): Error[] {
   return error instanceof Error ? [error, ...listChain(error.cause)] : []
 }
