@@ -83,4 +83,13 @@ describe('TLS handshake failure messages', () => {
     const { error } = await failureOf(dialing({ ca: authority.cert, maxVersion: 'TLSv1.2', servername: '' }))
     assert.equal(error, "tls: client didn't provide a certificate")
   })
+
+  test('the advice follows from the error, and a disconnect gets none', async () => {
+    const plainHttp = await failureOf(() => connectPlain(port(), '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n'))
+    assert.equal(plainHttp['advice'], 'use https:// in the client')
+    const adviceFor = (error: string) => rejectedConnectionFields({} as Socket, error)['advice']
+    assert.equal(adviceFor('transport: certificate serial 2a revoked'), 'issue a new certificate')
+    assert.match(adviceFor('remote error: tls: revoked certificate') ?? '', /^read the other side's log/)
+    assert.equal(adviceFor('EOF'), undefined)
+  })
 })

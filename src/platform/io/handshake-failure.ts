@@ -59,9 +59,26 @@ export function logRejectedConnection(
   log[level]?.(`rejected connection on ${endpoint} endpoint`, rejectedConnectionFields(socket, error))
 }
 
-/** The fields of etcd's `rejected connection` lines. */
+/** The first row whose pattern matches the error applies. A remote error comes first, because it describes this member's certificate. */
+const remedies: readonly (readonly [error: RegExp, advice: string])[] = [
+  [/^remote error/, "read the other side's log: it has rejected this member's certificate or settings, or timed out"],
+  [/didn't provide a certificate/, 'give the client a certificate'],
+  [/signed by unknown authority/, "add the issuing CA to this port's trusted CA file"],
+  [/has expired or is not yet valid/, 'renew the certificate, or correct the clock'],
+  [/incompatible key usage/, 'allow clientAuth in the certificate and its CAs'],
+  [/insecure algorithm/, 'reissue the certificate with SHA-256'],
+  [/client certificate authentication failed/, 'use a certificate with one of the allowed names'],
+  [/certificate serial \S+ revoked/, 'issue a new certificate'],
+  [/certificate is valid for|does not match any of DNSNames/, "add the peer's address to its certificate"],
+  [/http request/, 'use https:// in the client'],
+  [/unsupported protocol|no shared cipher/, 'give both sides a common TLS version and cipher suite'],
+]
+
+/** The fields of etcd's `rejected connection` lines, and `advice` if the error has a known remedy. */
 export function rejectedConnectionFields(socket: Socket, error: string): Readonly<Record<string, string>> {
-  return { 'remote-addr': formatRemoteAddress(socket), 'server-name': serverName(socket), error }
+  const fields = { 'remote-addr': formatRemoteAddress(socket), 'server-name': serverName(socket), error }
+  const advice = remedies.find(([pattern]) => pattern.test(error))?.[1]
+  return advice === undefined ? fields : { ...fields, advice }
 }
 
 function serverName(socket: Socket): string {

@@ -84,7 +84,7 @@ async function openScans(t: TestContext) {
   const clock = new SimulatedClock()
   const warnings: string[] = []
   const logger = createLogger({ level: 'error', format: 'json', outputs: [], caller: 'test' })
-  t.mock.method(logger, 'warn', (message: string) => void warnings.push(message))
+  t.mock.method(logger, 'warn', (...line: unknown[]) => void warnings.push(JSON.stringify(line)))
   const scans = new FullScanOperations({ machine, clock, logger, observe: undefined })
   return { engine, machine, clock, warnings, scans }
 }
@@ -118,6 +118,7 @@ test('a backup is logged every 30 seconds while its client does not read it', as
   assert.equal(warnings.length, 0)
   clock.advance(45_000)
   assert.equal(warnings.length, 2)
+  assert.match(warnings[0] ?? '', /stop that client/)
   await reader.return?.()
   clock.advance(100_000)
   assert.equal(warnings.length, 2)

@@ -150,6 +150,7 @@ export class FullScanOperations {
           'sent-bytes': sentBytes,
           'total-bytes': totalBytes,
           stalled: `${Math.round(idleMs / 1000)}s`,
+          advice: 'stop that client to free the space',
         })
       }
       timer = clock.setTimer(isStalled ? backupWarningMs : backupWarningMs - idleMs, check)

@@ -339,6 +339,9 @@ export class Peers implements PeerLink {
     logger.warn('a member needs a snapshot, which this one must not send', {
       'to-peer': hexId(to),
       condition: condition.current,
+      advice:
+        'do nothing if a healthy member can lead. Otherwise keep all data directories, including that of the member that ' +
+        'is behind, and see docs/runbooks.md#my-data-is-damaged',
     })
     clock.setTimer(2 * limits.electionTimeoutMs, () => {
       this.#sending.delete(to)
