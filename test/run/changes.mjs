@@ -206,7 +206,11 @@ export const rows = [
   { paths: ['docs/', 'changelog/', 'CHANGELOG.md', 'CONTRIBUTING.md', 'NOTICE', 'README.md', 'SECURITY.md'] },
   { paths: ['README.md', 'docs/status.md'], tests: ['test/deploy/supported-versions'] },
   { paths: ['docs/tutorial.md'], tests: ['test/e2e/cli/tutorial'] },
-  { paths: ['docs/runbooks.md'], tests: ['src/server/member/condition/way-out'], kubernetes: ['backup/chart-latest'] },
+  {
+    paths: ['docs/runbooks.md'],
+    tests: ['src/server/member/condition/way-out', 'test/e2e/recovery/lost-disk'],
+    kubernetes: ['backup/chart-latest'],
+  },
   { paths: guides('client.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
   { paths: guides('backup.md'), tests: ['test/e2e/backup/archive.test.ts'] },

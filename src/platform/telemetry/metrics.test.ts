@@ -52,7 +52,7 @@ for (const row of rows) {
     if (row.name.startsWith('keelson_')) {
       assert.match(
         row.name,
-        row.kind === 'counter' ? /_total$/ : /_(seconds|bytes|ratio|count|index|entries|slots|term|open|info)$/,
+        row.kind === 'counter' ? /_total$/ : /_(seconds|bytes|ratio|count|index|entries|slots|term|open|enabled|info)$/,
       )
     }
   })
