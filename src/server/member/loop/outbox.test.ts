@@ -26,7 +26,7 @@ function open() {
     send({ index, commit: index })
     return left()
   }
-  return { outbox, clock, send, left, write }
+  return { outbox, sent, clock, send, left, write }
 }
 
 /** Returns an outbox that is delaying a commit notice. */
@@ -43,6 +43,19 @@ test('a follower is notified of each commit at once while writes are far apart',
     assert.deepEqual(write(), ['entries', 'notice'])
     clock.advance(commitNoticeDelayMs)
   }
+})
+
+test('the member whose client waits is sent to first, unless it waits for the other voters', () => {
+  const recipients = (listeners: bigint[]): string[] => {
+    const { outbox, sent } = open()
+    outbox.onProposed(3n, 2)
+    const entries = [{ term: 1, index: 1, type: 'normal', data: Buffer.alloc(1) } as const]
+    const append = (to: bigint, index: number) => newMessage({ type: 'MsgApp', to, index, entries, listeners })
+    outbox.send([append(2n, 0), append(3n, 0), append(2n, 1), append(3n, 1)])
+    return sent.map(({ to, index }) => `${to}:${index}`)
+  }
+  assert.deepEqual(recipients([]), ['3:0', '2:0', '2:1', '3:1'])
+  assert.deepEqual(recipients([3n]), ['2:0', '3:0', '2:1', '3:1'])
 })
 
 test('in a rapid series of writes only the last gets a commit notice, and the next write is not delayed', () => {

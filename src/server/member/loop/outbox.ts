@@ -39,6 +39,7 @@ export class Outbox {
   readonly #options: OutboxOptions
   readonly #followers = new Map<bigint, Follower>()
   #acknowledged: TracedMessage | undefined
+  #latestProposer: bigint | undefined
 
   constructor(options: OutboxOptions) {
     this.#options = options
@@ -47,11 +48,23 @@ export class Outbox {
   /** Called when this leader accepts a proposal from member `from`. `lastIndex` is the end of the log after that. */
   onProposed(from: bigint, lastIndex: number): void {
     this.#follower(from).awaitedIndex = lastIndex
+    this.#latestProposer = from
   }
 
   send(messages: readonly TracedMessage[]): void {
     const toSend = messages.filter((message) => this.#shouldSendNow(message))
+    if (toSend.length > 1) this.#putProposerFirst(toSend)
     if (toSend.length > 0) this.#options.send(toSend)
+  }
+
+  /**
+   * The peers' sockets are written one after another, in the order of their first messages, and each write takes tens of microseconds.
+   * With three voters, a proposer's client waits only for the proposer's own append and offer, so those go first. A listener
+   * instead waits for the other voters. The messages to each peer keep their order.
+   */
+  #putProposerFirst(messages: TracedMessage[]): void {
+    const at = messages.findIndex(({ to }) => to === this.#latestProposer)
+    if (at > 0 && messages[0]?.listeners.length === 0) messages.unshift(...messages.splice(at, 1))
   }
 
   /** Sends delayed notices and clears all state. Called on a leader change and on shutdown. */
