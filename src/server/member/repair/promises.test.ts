@@ -70,7 +70,9 @@ test('a swap waits while the log has acknowledged entries after a state that it 
   const { a, b } = cluster
   const { consensus, raftLog } = b.host.member
   const { commit } = consensus.status()
-  const hiding = intercept(t, b, (message) => ({ ...message, commit: Math.min(commit, message.commit) }))
+  const hiding = intercept(t, b, (message) =>
+    message.type === 'MsgFastOffer' ? undefined : { ...message, commit: Math.min(commit, message.commit) },
+  )
   await a.put('in the state')
   const transfer = b.hold('transfer')
   b.findDamage()
