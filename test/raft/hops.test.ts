@@ -60,6 +60,17 @@ test('a follower that reaches only the leader writes and reads through it, and l
   assert.equal(group.read(2n), '2d+0s')
 })
 
+test('a read that is retried at every tick, as with a long heartbeat interval, goes through the leader', () => {
+  const group = new TimedGroup(5)
+  group.loses = ({ from, to }) => from !== 1n && to !== 1n
+  const context = group.beginRead(2n)
+  group.tick(2n)
+  group.member(2n).node.readIndex(context)
+  group.settle()
+  assert.equal(group.isServed(2n, context), true)
+  assert.equal(group.read(2n), '4d+0s', 'the next read waits for no tick')
+})
+
 for (const [name, voters, stalled, down] of [
   ['both followers of three voters', 3, [2n, 3n], []],
   ['one follower, while the other is down', 3, [2n], [3n]],

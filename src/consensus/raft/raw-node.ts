@@ -179,8 +179,8 @@ export class RawNode {
 
   /**
    * Requests the index that a read starting now must wait for. The result arrives as a `ReadState`. It may never
-   * arrive, for example after a lost message or a leader change, so retry with a new context. The caller must keep
-   * contexts unique.
+   * arrive, for example after a lost message or a leader change, so retry. A context may be used again only for the
+   * same reads, because the result may be that of its first request.
    */
   readIndex(context: string): ProposeResult {
     if (this.core.leader === noMember) return toResult('noLeader')

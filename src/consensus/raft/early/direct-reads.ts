@@ -50,6 +50,12 @@ export class DirectReads {
   /** Called on a member that knows its leader. Returns false if the leader must confirm the read. */
   tryBegin(context: string): boolean {
     const { id, leader, config, settings } = this.#core
+    const retried = this.#reads.get(context)
+    if (retried !== undefined) {
+      // With a long heartbeat interval, the caller retries before the fallback is due, and the retry takes its place.
+      retried.ticks = Math.max(retried.ticks, fallbackTicks)
+      return false
+    }
     if (!settings.earlyCommit || leader === id || this.#pauseTicks > 0 || isQuorumCheck(context)) return false
     this.#reads.set(context, { confirmedBy: [id], index: undefined, ticks: 0 })
     this.#request(leader, context, true)
