@@ -52,7 +52,8 @@ class World {
   }
 
   annotate(name: string, annotations: Readonly<Record<string, string>>): void {
-    this.secrets.set(name, { ...this.pair(), annotations: { ...this.pair().annotations, ...annotations } })
+    const secret = this.secrets.get(name) ?? assert.fail(name)
+    this.secrets.set(name, { ...secret, annotations: { ...secret.annotations, ...annotations } })
   }
 
   serial(side?: string): string {
@@ -173,6 +174,35 @@ test('a deleted CA is replaced, and the new CA signs only after all members have
   world.clock.advance(minuteMs)
   await keeper.reconcile()
   assert.notEqual(world.serial(), first)
+})
+
+test('a lost CA of the clients is reported until it is restored or the renewal is requested, and a scheduled one is not', async () => {
+  const world = new World()
+  // Each check has a new keeper, as after a restart of the controller.
+  const check = async (minutes = 1) => {
+    world.clock.advance(minutes * minuteMs)
+    const keeper = world.keeper({ peer: peerNames, client: ['k'] })
+    await keeper.reconcile()
+    return keeper.condition?.reason
+  }
+  assert.equal(await check(), undefined)
+  world.secrets.delete('k-peer-ca')
+  assert.equal(await check(), undefined)
+
+  const saved = world.secrets.get('k-client-ca') ?? assert.fail()
+  world.secrets.delete('k-client-ca')
+  assert.deepEqual([await check(), await check(10)], ['AuthorityNotKept', 'AuthorityNotKept'])
+  world.secrets.set('k-client-ca', saved)
+  assert.equal(await check(), undefined)
+
+  world.secrets.delete('k-client-ca')
+  assert.equal(await check(), 'AuthorityNotKept')
+  world.annotate('k-client-tls', { 'keelson/renew': 'now' })
+  assert.deepEqual([await check(), await check(10)], [undefined, undefined])
+
+  const before = world.secrets.get('k-client-ca')
+  for (let step = 0; step < 20; step++) assert.equal(await check(20), undefined)
+  assert.notEqual(world.secrets.get('k-client-ca'), before)
 })
 
 test('an unreadable Secret is reported once and left unchanged', async () => {

@@ -16,7 +16,7 @@ import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Condition, Notice } from '../model/actions.ts'
 import type { Kube, KubeSecret, KubeSecrets } from '../model/kube.ts'
-import { type CertificateLifetimes, planRenewal, type StoredCertificates } from './renewal.ts'
+import { type CertificateLifetimes, hasLostAuthority, planRenewal, type StoredCertificates } from './renewal.ts'
 
 /** Whether a certificate is presented to peers or to clients. */
 export type CertificateSide = 'peer' | 'client'
@@ -44,6 +44,8 @@ export class CertificateKeeper {
   #peerCredentials: (KeyPair & { readonly ca: string }) | undefined
   #lastError = ''
   #failingSinceMs = 0
+  /** Only clients may hold a copy of a CA. The members read theirs from the Secret. */
+  #hasLostClientCa = false
 
   constructor(options: CertificateKeeperOptions) {
     this.#options = options
@@ -56,11 +58,17 @@ export class CertificateKeeper {
     return this.#peerCredentials
   }
 
-  /** Undefined unless the renewal has been failing for longer than a brief fault of the API server. */
+  /** Undefined unless the clients' CA is lost, or the renewal has been failing for longer than a brief fault of the API server. */
   get condition(): Condition | undefined {
-    if (this.#lastError === '' || this.#options.clock.monotonicMs() - this.#failingSinceMs < pollIntervalMs)
-      return undefined
-    return { type: 'CertificatesSynced', status: 'False', reason: 'RenewalFailed', message: this.#lastError }
+    const { clock, statefulSet } = this.#options
+    if (this.#lastError !== '' && clock.monotonicMs() - this.#failingSinceMs >= pollIntervalMs)
+      return { type: 'CertificatesSynced', status: 'False', reason: 'RenewalFailed', message: this.#lastError }
+    if (!this.#hasLostClientCa) return undefined
+    const { authority, pair } = secretNames(statefulSet, 'client')
+    const message =
+      `${authority} is not the CA that signed ${pair}, so clients that trust only that signer fail after the next renewal. ` +
+      `Restore the Secret ${authority}, or give them ca.crt from ${pair} and then run 'kubectl annotate secret ${pair} ${annotations.renew}=now'`
+    return { type: 'CertificatesSynced', status: 'False', reason: 'AuthorityNotKept', message }
   }
 
   /**
@@ -87,7 +95,7 @@ export class CertificateKeeper {
    */
   async #reconcileSide(side: CertificateSide, hosts: readonly string[] | undefined): Promise<boolean> {
     if (hosts === undefined) return true
-    const { kube, statefulSet } = this.#options
+    const { kube, clock, statefulSet } = this.#options
     const names = secretNames(statefulSet, side)
     for (;;) {
       const [authority, pair] = [await kube.readSecret(names.authority), await kube.readSecret(names.pair)]
@@ -102,6 +110,7 @@ export class CertificateKeeper {
       }
       if (toIssue === undefined && trusted.pem === stored.trusted.pem) {
         if (side === 'peer' && stored.pair !== undefined) this.#peerCredentials = { ...stored.pair, ca: trusted.pem }
+        if (side === 'client') this.#hasLostClientCa = hasLostAuthority(stored, clock.wallMs())
         return true
       }
       const next = toIssue === 'certificate' ? await this.#issueCertificate(side, hosts, stored.authority) : stored.pair

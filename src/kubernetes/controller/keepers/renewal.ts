@@ -77,6 +77,20 @@ export function planRenewal(
   return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
 }
 
+/**
+ * True if the next certificate will come from another CA than the current one, although neither the schedule nor the operator has
+ * asked for that. A deleted or overwritten Secret has this effect, and shows it only at the renewal, weeks later.
+ */
+export function hasLostAuthority(
+  { authority, pair, trusted, renewalRequested }: StoredCertificates,
+  nowMs: number,
+): boolean {
+  if (authority === undefined || pair === undefined || renewalRequested) return false
+  const certificate = new X509Certificate(pair.cert)
+  if (certificate.verify(new X509Certificate(authority.cert).publicKey)) return false
+  return certificatesIn(trusted.pem).some((each) => certificate.verify(each.publicKey) && !isRenewalDue(each, nowMs))
+}
+
 export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)]
   return nowMs >= from + ((to - from) * 2) / 3
