@@ -18,6 +18,7 @@ for (const [set, renewBefore] of [
   ['tls.certManager.duration=59m60s', undefined],
   ['tls.certManager.duration=24h,tls.certManager.renewBefore=16h', '16h'],
   ['tls.certManager.renewBefore=', undefined],
+  ['tls.certManager.duration=null', '720h'],
 ] as const)
   test(`with ${set}, renewBefore is ${renewBefore ?? 'left to cert-manager'}`, { skip }, async () => {
     const certificate = (await render(set)).findLast(({ kind }) => kind === 'Certificate')
@@ -91,4 +92,10 @@ test('a short-lived certificate raises its alert only once its renewal is overdu
     rules.find(({ alert }) => alert === 'KeelsonCertificateExpires')?.expr ?? '',
     /^[^<]+file!="\/tls\/client\/tls.crt"[^<]+< 7 \* 24[^<]+ or [^<]+file="\/tls\/client\/tls.crt"[^<]+< 14400$/,
   )
+})
+
+test('values that are null do not stop the alert rules or the notes', { skip }, async () => {
+  const set = 'metrics.auto=true,tls.auto.duration=null,metrics.dashboard=null'
+  const manifests = parseManifests(await template(defaults, { set, apiVersions: ['monitoring.coreos.com/v1'] }))
+  assert.ok(manifests.some(({ kind }) => kind === 'PrometheusRule'))
 })

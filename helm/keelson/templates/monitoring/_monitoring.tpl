@@ -54,7 +54,7 @@ yes
 
 {{/* The UID of the dashboard. Reused values of an older release have none. */}}
 {{- define "keelson.dashboardUid" -}}
-{{- $uid := include "keelson.text" (.Values.metrics.dashboard.uid | default "keelson") -}}
+{{- $uid := include "keelson.text" ((.Values.metrics.dashboard).uid | default "keelson") -}}
 {{- if not (regexMatch "^[-\\w]{1,40}$" $uid) -}}
 {{- fail (printf "metrics.dashboard.uid is %q, which Grafana rejects: use up to 40 letters, digits, - and _" $uid) -}}
 {{- end -}}

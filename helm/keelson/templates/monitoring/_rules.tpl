@@ -95,7 +95,7 @@ The selectors stay unchanged if the user's own scrape configuration names the jo
 {{- range $side := list "peer" "client" -}}
 {{- $mode := include "keelson.tlsMode" (dict "root" $.root "side" $side) -}}
 {{- if has $mode (list "auto" "certManager") -}}
-{{- $lead := div (include "keelson.seconds" (index $tls $mode).duration) 3 -}}
+{{- $lead := div (include "keelson.lifetimeSeconds" (index $tls $mode)) 3 -}}
 {{- with and (eq $mode "certManager") (include "keelson.renewBefore" $.root) }}{{ $lead = include "keelson.seconds" . | int64 }}{{ end -}}
 {{- if lt $lead (mul 14 24 3600) -}}
 {{- $file := printf `"/tls/%s/tls.crt"` $side -}}
