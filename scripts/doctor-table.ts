@@ -31,7 +31,7 @@ const checks: Readonly<Record<CheckName, readonly [warning: string, critical: st
   'early-commit': ['Only a note: a member runs without [early commit](../concepts.md#early-commit)', ''],
   'fast-path': ['Members differ in `--enable-fast-path`', ''],
   clocks: ['2 seconds of skew', '30 seconds of skew'],
-  certificates: ['Expires within 30 days', 'Expires within 7 days'],
+  certificates: ['Expires within 30 days, and within a third of its lifetime', 'Expires within 7 days, and within a twelfth'],
   'shared-ca': ["The peer port accepts [certificates from the clients' CA](security.md#separate-a-shared-ca)", ''],
   'tls-files': ['', 'A changed certificate, key, CA or revocation list [cannot be used](../runbooks.md#tls-files-unusable)'],
   files: ['80% of the limit on open files is used', ''],

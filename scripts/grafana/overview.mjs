@@ -170,6 +170,12 @@ const roles = {
 }
 const roleByName = perMember(role, [], recentInfo('$members'))
 
+const notAfter = 'keelson_tls_certificate_not_after_seconds{$clusters}'
+const validFor = `${notAfter} - time()`
+const lifetime = `${notAfter} - keelson_tls_certificate_not_before_seconds{$clusters}`
+/** A short-lived certificate is always within a week of its expiry, and is renewed with a third of its lifetime left. */
+const expiresSoon = `min by (${cluster}) (${validFor} < ${7 * daySeconds} unless ${validFor} > (${lifetime}) / 6)`
+
 export const membersAndRoles = {
   title: 'Members and roles',
   panels: [
@@ -218,8 +224,12 @@ export const membersAndRoles = {
       ...figure,
       title: 'Earliest certificate expiry',
       unit: 's',
-      text: 'Has no data without TLS.',
-      queries: [[`min by (${cluster}) (keelson_tls_certificate_not_after_seconds{$clusters}) - time()`, '{{job}}']],
+      text: 'Green while each certificate has a week or a sixth of its lifetime left. Has no data without TLS.',
+      queries: [
+        [`min by (${cluster}) (${validFor}) unless ${expiresSoon}`, '{{job}}'],
+        [expiresSoon, '{{job}}'],
+      ],
+      queryColors: ['green'],
       steps: { red: -36_500 * daySeconds, orange: daySeconds, green: 7 * daySeconds },
     },
     {

@@ -134,6 +134,34 @@ test('the age of the last backup has exactly one color, which follows the schedu
   evaluate(t, cases)
 })
 
+test('a short-lived certificate is green until its renewal is overdue', { skip }, (t) => {
+  const [green = '', due = ''] = findPanel('Earliest certificate expiry').targets?.map(({ expr }) => expr) ?? []
+  const certificate = (file: string, left: number, lifetime?: number): Series => {
+    const name = (limit: string) => `keelson_tls_certificate_not_${limit}_seconds{${places.pods(0)},file="${file}"}`
+    return { [name('after')]: 600 + left, ...(lifetime && { [name('before')]: 600 + left - lifetime }) }
+  }
+  const [hour, day] = [3600, 86_400]
+  const rows: readonly (readonly [name: string, series: Series, green: number | undefined, due?: number])[] = [
+    ['about to be renewed', certificate('a', 8 * hour, day), 8 * hour],
+    ['overdue', certificate('a', 3 * hour, day), undefined, 3 * hour],
+    ['expired', certificate('a', -60, day), undefined, -60],
+    ['long-lived', certificate('a', 8 * day, 90 * day), 8 * day],
+    [
+      'another is overdue',
+      { ...certificate('a', day, day), ...certificate('b', 6 * day, 90 * day) },
+      undefined,
+      6 * day,
+    ],
+    ['a member of release 0.8', certificate('a', day), undefined, day],
+  ]
+  const cases = rows.map(([name, series, ...values]) => ({
+    name,
+    series,
+    checks: [green, due].map((expr, index): Check => [expr, values[index]]),
+  }))
+  evaluate(t, cases)
+})
+
 test('no alert counts as good only if the rules are loaded', { skip }, (t) => {
   const expr = findPanel('Alerts firing').targets?.[0]?.expr ?? ''
   const loaded = { [`instance:keelson_event_loop_active:ratio_rate5m{${places.pods(0)}}`]: 1 }

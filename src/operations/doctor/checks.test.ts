@@ -327,6 +327,13 @@ process_start_time_seconds ${nowMs / 1000 - hours * 3600}`
     says: ['warning certificates', 'critical certificates', 'critical certificates'],
   },
   {
+    name: 'a certificate for six days counts only once its renewal is due',
+    evidence: evidenceOf(three, {
+      certificates: [3, 1, 0.25, -1].map((days) => ({ ...certificate(days), validFromMs: nowMs + (days - 6) * dayMs })),
+    }),
+    says: ['warning certificates', 'critical certificates', 'critical certificates'],
+  },
+  {
     name: 'open files are close to the limit',
     evidence: evidenceOf([{ ...a, metrics: 'process_open_fds 900\nprocess_max_fds 1000' }, b, c]),
     says: ['warning files a', 'note disk b', 'note disk c'],

@@ -393,20 +393,29 @@ function clocks({ view: { members } }: Evidence): readonly Finding[] {
 
 function certificates({ certificates: presented, nowMs }: Evidence): readonly Finding[] {
   const check = 'certificates'
-  const findings = presented.flatMap(({ presentedBy, subject, validToMs, trouble }): Finding[] => {
+  const findings = presented.flatMap(({ presentedBy, subject, validFromMs, validToMs, trouble }): Finding[] => {
     if (validToMs === undefined) {
       return [clusterFinding(check, 'note', `no certificate could be read at ${presentedBy}: ${trouble}`)]
     }
-    const days = Math.floor((validToMs - nowMs) / dayMs)
-    if (days >= 30) return []
+    // A short-lived certificate is always close to its expiry, and is renewed with a third of its lifetime left.
+    const lifetimeMs = validToMs - (validFromMs ?? Number.NEGATIVE_INFINITY)
+    const leftMs = validToMs - nowMs
+    if (leftMs >= Math.min(30 * dayMs, lifetimeMs / 3)) return []
+    const severity = leftMs < Math.min(7 * dayMs, lifetimeMs / 12) ? 'critical' : 'warning'
     const what = `the certificate of ${presentedBy}${subject === '' ? '' : ` (${subject.replaceAll('\n', ', ')})`}`
-    const finding = validToMs < nowMs ? `${what} has expired` : `${what} expires in ${days} days`
+    const finding = leftMs < 0 ? `${what} has expired` : `${what} expires in ${formatTimeLeft(leftMs)}`
     const advice = 'renew it: Keelson members reload certificate files without a restart'
-    return [clusterFinding(check, days < 7 ? 'critical' : 'warning', finding, advice)]
+    return [clusterFinding(check, severity, finding, advice)]
   })
   if (findings.length > 0 || presented.length === 0) return findings
   const soonest = Math.min(...presented.map(({ validToMs }) => validToMs ?? Number.POSITIVE_INFINITY))
-  return [clusterFinding(check, 'ok', `no certificate expires within ${Math.floor((soonest - nowMs) / dayMs)} days`)]
+  return [clusterFinding(check, 'ok', `no certificate expires within ${formatTimeLeft(soonest - nowMs)}`)]
+}
+
+function formatTimeLeft(ms: number): string {
+  if (ms >= 2 * dayMs) return `${Math.floor(ms / dayMs)} days`
+  const minutes = Math.floor(ms / 60_000)
+  return minutes >= 120 ? `${Math.floor(minutes / 60)} hours` : `${minutes} minutes`
 }
 
 function tlsFiles({ view: { members } }: Evidence): readonly Finding[] {

@@ -10,6 +10,8 @@ export interface CertificateEvidence {
   readonly subject: string
   /** Unix milliseconds. Undefined if no certificate could be read, in which case `trouble` has the reason. */
   readonly validToMs: number | undefined
+  /** Undefined if only the expiry is known. */
+  readonly validFromMs?: number | undefined
   readonly trouble: string
 }
 

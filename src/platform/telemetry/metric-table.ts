@@ -469,6 +469,11 @@ const keelson = {
     'name',
     'version',
   ]),
+  certificateNotBefore: gauge(
+    'keelson_tls_certificate_not_before_seconds',
+    'Unix time from which a certificate presented by this member is valid.',
+    ['file'],
+  ),
   certificateNotAfter: gauge(
     'keelson_tls_certificate_not_after_seconds',
     'Unix time at which a certificate presented by this member expires.',

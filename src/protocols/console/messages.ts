@@ -195,7 +195,12 @@ export interface MemberStatus {
   readonly applyBacklog: number
   /** `p99Ms` covers the last minute. */
   readonly peers: readonly { readonly id: string; readonly connected: boolean; readonly p99Ms: number | null }[]
-  readonly certificates: readonly { readonly file: string; readonly notAfterMs: number }[]
+  readonly certificates: readonly {
+    readonly file: string
+    /** Members of release 0.8 do not send it. */
+    readonly notBeforeMs?: number | undefined
+    readonly notAfterMs: number
+  }[]
   /** Absent with the default flags. */
   readonly earlyCommit?: { readonly enabled: boolean } | undefined
   /** Absent without `--enable-fast-path`. `reason` explains why the fast path is closed. */

@@ -53,7 +53,8 @@ export async function openProcessContext(
   const tracing = config.tracing && (await startTracing(config.tracing, logger.child('platform/telemetry/tracing.ts')))
   if (tracing !== undefined) started.push({ name: 'tracing', stop: tracing.close })
   const metrics = createMetrics({ extensive: config.metrics === 'extensive', process: processMetrics })
-  const tls = await openTls(config, realClock, logger, (file, notAfterMs) => {
+  const tls = await openTls(config, realClock, logger, (file, notBeforeMs, notAfterMs) => {
+    metrics.certificateNotBefore.with(file).value = notBeforeMs / 1000
     metrics.certificateNotAfter.with(file).value = notAfterMs / 1000
   })
   metrics.connect({

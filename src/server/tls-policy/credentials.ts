@@ -29,10 +29,10 @@ export interface Credentials {
 }
 
 /**
- * Called for each certificate that this member presents, at startup and whenever its file changes. `notAfterMs` is Unix
+ * Called for each certificate that this member presents, at startup and whenever its file changes. Both limits are Unix
  * time.
  */
-export type OnCertificate = (file: string, notAfterMs: number) => void
+export type OnCertificate = (file: string, notBeforeMs: number, notAfterMs: number) => void
 
 export interface CredentialsOptions {
   readonly files: TlsConfig
@@ -144,8 +144,8 @@ function parseWith<T>({ flag, path }: NamedFile, parse: () => T): T {
 function reportExpiry({ path }: NamedFile, pem: Buffer | undefined, options: CredentialsOptions): void {
   if (pem === undefined) return
   const { wallMs, log, onCertificate } = options
-  const { validTo } = new X509Certificate(pem)
-  onCertificate?.(path, Date.parse(validTo))
+  const { validFrom, validTo } = new X509Certificate(pem)
+  onCertificate?.(path, Date.parse(validFrom), Date.parse(validTo))
   if (Date.parse(validTo) < wallMs()) log.warn('a certificate has expired', { file: path, 'not-after': validTo })
 }
 

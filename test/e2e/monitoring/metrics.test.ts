@@ -122,6 +122,7 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   connectionsRejected: notHappened,
   writeBehindBytes: momentary,
   engineSyncedIndex: 'nothing is synced before the first mark',
+  certificateNotBefore: 'needs TLS: a test of keelsonctl over TLS asks for it',
   certificateNotAfter: 'needs TLS: a test of keelsonctl over TLS asks for it',
   tlsSharedCa: 'needs TLS: the tests of a shared CA ask for it',
   tlsUnusableUpdates: 'needs TLS: a test of keelsonctl over TLS asks for it',

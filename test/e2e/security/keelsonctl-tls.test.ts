@@ -22,12 +22,12 @@ const dayMs = 24 * 3600 * 1000
 test('doctor and top over TLS: expiring certificates are reported, and the metrics page is read', async () => {
   await using directory = await temporaryDirectory()
   const { path } = directory
-  const authority = new TestCa('authority')
+  const authority = new TestCa('authority', 40 * dayMs)
   const inDays = (days: number) => new Date(Date.now() + (days + 0.5) * dayMs)
   const ca = await replaceFile(join(path, 'ca.pem'), authority.cert)
   const shown = authority.issue({ cn: 'server', hosts: ['127.0.0.1'], notAfter: inDays(3) })
   const server = await writePair(path, 'server', shown)
-  const own = await writePair(path, 'own', authority.issue({ cn: 'operator', notAfter: inDays(20) }))
+  const own = await writePair(path, 'own', authority.issue({ cn: 'operator', notAfter: inDays(15) }))
   const [port = 0] = await freePorts(1)
   await using _ = await KeelsonProcess.start({
     dataDir: join(path, 'data'),
@@ -54,7 +54,7 @@ test('doctor and top over TLS: expiring certificates are reported, and the metri
     findings.filter(({ check }) => check === 'certificates').map(({ severity, finding }) => [severity, finding]),
     [
       ['critical', `the certificate of 127.0.0.1:${port} (server) expires in 3 days`],
-      ['warning', `the certificate of ${own.cert} (CN=operator) expires in 20 days`],
+      ['warning', `the certificate of ${own.cert} (CN=operator) expires in 15 days`],
     ],
   )
   const top = JSON.parse(run(`https://127.0.0.1:${port}`, 'top', '--once', '--interval=2s', '-w', 'json').stdout)
@@ -69,5 +69,7 @@ test('doctor and top over TLS: expiring certificates are reported, and the metri
   })
   const expiry = /^keelson_tls_certificate_not_after_seconds\{file="(.*)"\} (\d+)$/m.exec(page)
   assert.equal(expiry?.[1], server.cert)
-  assert.equal(Number(expiry?.[2]) * 1000, Date.parse(new X509Certificate(shown.cert).validTo))
+  const { validFrom, validTo } = new X509Certificate(shown.cert)
+  assert.equal(Number(expiry?.[2]) * 1000, Date.parse(validTo))
+  assert.ok(page.includes(`_not_before_seconds{file="${server.cert}"} ${Date.parse(validFrom) / 1000}\n`))
 })

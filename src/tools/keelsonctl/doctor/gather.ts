@@ -24,8 +24,9 @@ export async function gatherCertificates(
   const presented = await Promise.all(unique.map((endpoint) => inspectCertificate(endpoint, own, timeoutMs)))
   const { cert } = own.tls ?? {}
   if (cert === undefined) return presented
-  const { validTo, subject } = new X509Certificate(cert)
-  return [...presented, { presentedBy: own.path, subject, validToMs: Date.parse(validTo), trouble: '' }]
+  const { validFrom, validTo, subject } = new X509Certificate(cert)
+  const validity = { validFromMs: Date.parse(validFrom), validToMs: Date.parse(validTo) }
+  return [...presented, { presentedBy: own.path, subject, ...validity, trouble: '' }]
 }
 
 /** An endpoint without a scheme uses TLS if the client has TLS settings. */
@@ -41,8 +42,8 @@ async function inspectCertificate(
   const address = endpoint.replace(/^https:\/\//, '')
   try {
     const certificate = await fetchCertificate(endpoint, access, timeoutMs)
-    const { subject = '', validToMs } = certificate ?? {}
-    return { presentedBy: address, subject, validToMs, trouble: '' }
+    const { subject = '', validFromMs, validToMs } = certificate ?? {}
+    return { presentedBy: address, subject, validFromMs, validToMs, trouble: '' }
   } catch (error) {
     if (!(error instanceof Error)) throw error
     return { presentedBy: address, subject: '', validToMs: undefined, trouble: error.message }

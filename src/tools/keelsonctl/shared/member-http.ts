@@ -71,6 +71,7 @@ async function resolveTarget(endpoint: string, { tls, resolveAddress }: MemberAc
 export interface PresentedCertificate {
   readonly subject: string
   /** Unix milliseconds. */
+  readonly validFromMs: number
   readonly validToMs: number
 }
 
@@ -100,9 +101,13 @@ export async function fetchCertificate(
     socket.on('error', fail)
     socket.on('timeout', () => fail(new Error(`no certificate within ${timeoutMs} ms`)))
     socket.on('secureConnect', () => {
-      const { subject, valid_to } = socket.getPeerCertificate()
+      const { subject, valid_from, valid_to } = socket.getPeerCertificate()
       socket.destroy()
-      resolve({ subject: [subject?.CN ?? ''].flat().join(', '), validToMs: Date.parse(valid_to) })
+      resolve({
+        subject: [subject?.CN ?? ''].flat().join(', '),
+        validFromMs: Date.parse(valid_from),
+        validToMs: Date.parse(valid_to),
+      })
     })
   })
 }
