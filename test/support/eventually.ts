@@ -10,7 +10,7 @@ const pauseMsMax = 500
 type Ask<T> = () => Promise<T | undefined> | T | undefined
 
 /**
- * Polls until the result is not undefined. Throws a `DeadlineError` after `limitMs`, with the last attempt's error as the
+ * Polls until the result is neither undefined nor false. Throws a `DeadlineError` after `limitMs`, with the last attempt's error as the
  * cause. Each attempt has the same limit, so an attempt that hangs also ends the wait.
  */
 export async function eventually<T>(what: string, ask: Ask<T>, limitMs = defaultLimitMs): Promise<T> {
@@ -20,7 +20,7 @@ export async function eventually<T>(what: string, ask: Ask<T>, limitMs = default
     const startMs = performance.now()
     try {
       const answer = await withDeadline('an attempt returns', Promise.resolve(ask()), { limitMs })
-      if (answer !== undefined) return answer
+      if (answer !== undefined && answer !== false) return answer
       cause = undefined
     } catch (error) {
       cause = error
