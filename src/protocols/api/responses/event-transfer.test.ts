@@ -212,14 +212,16 @@ test('watchers of single keys of a large deletion get ordinary messages with the
   assert.deepEqual([stream.events, stream.parts], [all, []])
 })
 
-test('synced watchers get a large deletion that is compacted before it is published', async () => {
-  const { all, watch, deleteAll, compactAll } = await scene({ count: 4200, valueBytes: 1, valueCacheBytes: MiB })
-  const streams = [watch(new PartStream()), watch(new PartStream())]
-  await deleteAll()
-  compactAll()
-  await until(() => streams.every(({ written }) => written.length === 2))
-  for (const stream of streams) assert.deepEqual(stream.events, all)
-})
+for (const valueCacheBytes of [0, MiB]) {
+  test(`synced watchers get a large deletion that is compacted before it is published, with a cache of ${valueCacheBytes} bytes`, async () => {
+    const { all, watch, deleteAll, compactAll } = await scene({ count: 4200, valueBytes: 1, valueCacheBytes })
+    const streams = [watch(new PartStream()), watch(new PartStream())]
+    await deleteAll()
+    compactAll()
+    await until(() => streams.every(({ written }) => written.length === 2))
+    for (const stream of streams) assert.deepEqual(stream.events, all)
+  })
+}
 
 test('a compaction does not wait for a stalled stream while memory is plentiful', async () => {
   const { all, watch, deleteAll, compactAll, isCompacted } = await scene()

@@ -94,8 +94,14 @@ test('keys and counts at any revision match a model, through deletes, rollbacks 
       await fixture.apply(store.applyTxn({ compare: [], success: puts, failure: [] }))
       live = new Set([...live, ...numbers])
     } else if (kind < 5) {
-      const failing: RequestOp = { request: { case: 'requestPut', value: putOf('x', 'v', { lease: 99n }) } }
-      await fixture.apply(store.applyTxn({ compare: [], success: [...puts, failing], failure: [] }))
+      // The last put passes the validation, and fails only after the other operations have changed the index.
+      const last = putOf(keyOf([...live][0] ?? assert.fail()), '', { ignoreValue: true })
+      const success: RequestOp[] = [
+        ...puts,
+        { request: { case: 'requestDeleteRange', value: { ...all, prevKv: false } } },
+        { request: { case: 'requestPut', value: last } },
+      ]
+      assert.equal((await fixture.apply(store.applyTxn({ compare: [], success, failure: [] }))).failed, 'KeyNotFound')
     } else if (step % 3 === 0) await store.applyCompaction(store.revision - entropy.below(8)).ok?.finished
     snapshots.set(
       store.revision,
