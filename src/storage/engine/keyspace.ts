@@ -147,14 +147,13 @@ const revisionPrefix = keyspace.revisions.prefix
  *   | 'k' | main u64be | '_' | sub u64be | 't' for a tombstone |
  */
 export function revisionKey(main: number, sub: number, tombstone = false): Buffer {
-  const key = writeRevisionKey(Buffer.allocUnsafe(tombstone ? tombstoneKeyBytes : revisionKeyBytes), main, sub)
-  if (tombstone) key[revisionKeyBytes] = tombstoneMark
-  return key
+  if (tombstone) return writeTombstoneKey(Buffer.allocUnsafe(tombstoneKeyBytes), main, sub)
+  return writeRevisionKey(Buffer.allocUnsafe(revisionKeyBytes), main, sub)
 }
 
 /** The length of a revision key that is not a tombstone. */
 export const revisionKeyBytes = 18
-const tombstoneKeyBytes = revisionKeyBytes + 1
+export const tombstoneKeyBytes = revisionKeyBytes + 1
 
 /** Like `revisionKey`, but writes `revisionKeyBytes` bytes into `into` at offset `at`. Returns `into`. */
 export function writeRevisionKey(into: Buffer, main: number, sub: number, at = 0): Buffer {
@@ -163,6 +162,12 @@ export function writeRevisionKey(into: Buffer, main: number, sub: number, at = 0
   into[at + 9] = separator
   writeSafeInteger(into, sub, at + 10)
   return into
+}
+
+/** Like `writeRevisionKey`, for the `tombstoneKeyBytes` bytes of a tombstone's key. */
+export function writeTombstoneKey(into: Buffer, main: number, sub: number, at = 0): Buffer {
+  into[at + revisionKeyBytes] = tombstoneMark
+  return writeRevisionKey(into, main, sub, at)
 }
 
 export interface RevisionKey {

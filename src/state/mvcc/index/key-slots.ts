@@ -173,7 +173,13 @@ export class KeySlots {
     page.subs[pageOffset(slot)] = sub
   }
 
+  /** 0n for a deleted key. */
   leaseOf(slot: number): bigint {
+    return this.isLive(slot) ? this.lastLeaseOf(slot) : 0n
+  }
+
+  /** The lease of the key's last put. For a deleted key, it is valid only while that put's value is cached. */
+  lastLeaseOf(slot: number): bigint {
     const leases = this.page(slot).leases
     return leases === undefined ? 0n : (leases[pageOffset(slot)] as bigint)
   }

@@ -70,7 +70,7 @@ export class FoundKey implements KeyValue {
     if (cached !== undefined) {
       state.stats.cacheHits++
       this.value = cached
-      this.lease = index.slots.leaseOf(slot)
+      this.lease = index.slots.lastLeaseOf(slot)
     } else {
       const row = state.rowInMemory(this.modRevision, this.sub, loaded)
       if (row === undefined) return { main: this.modRevision, sub: this.sub }

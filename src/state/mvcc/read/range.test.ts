@@ -124,6 +124,28 @@ test('keys and counts at any revision match a model, through deletes, rollbacks 
   }
 })
 
+test('a leased key of a large deletion keeps its lease in the past only, also through a rollback', async () => {
+  const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
+  const { store } = fixture
+  for (let i = 0; i < 3000; i++) store.applyPut(putOf(keyOf(i), 'v', { lease: 1n }))
+  const [key, { revision }] = [keyOf(2998), store]
+  await deleteKeys(fixture, 0, 2999)
+  const success: RequestOp[] = [
+    { request: { case: 'requestPut', value: putOf(key, 'undone', { lease: 2n }) } },
+    { request: { case: 'requestDeleteRange', value: { key: keyOf(2999), rangeEnd: '', prevKv: false } } },
+    { request: { case: 'requestPut', value: putOf(keyOf(2999), '', { ignoreValue: true }) } },
+  ]
+  assert.equal((await fixture.apply(store.applyTxn({ compare: [], success, failure: [] }))).failed, 'KeyNotFound')
+  store.applyPut(putOf(keyOf(2997), 'again'))
+  const readLast = async (at: number): Promise<string[]> => {
+    const { kvs } = await store.range(rangeOf({ ...all, key: keyOf(2996), revision: at }))
+    return kvs.map(({ value, lease }) => `${value} ${lease}`)
+  }
+  assert.deepEqual(await readLast(revision), ['v 1', 'v 1', 'v 1', 'v 1'])
+  assert.deepEqual(await readLast(0), ['again 0', 'v 1'])
+  assert.deepEqual([...fixture.leases.attached.keys()], [keyOf(2999)])
+})
+
 test('the values of a large deletion are read from the cache, with their leases, until they are compacted', async () => {
   const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
   const { store } = fixture
@@ -142,8 +164,8 @@ test('the values of a large deletion are read from the cache, with their leases,
   store.applyPut(putOf(keyOf(4999), 'again'))
   await fixture.flush()
   assert.deepEqual(await readAll(), before)
-  // The old values, the first of the deletion, the others with a lease, and the key that was put again.
-  assert.equal(store.stats.cacheMisses, 5000 + 2049 + 29 + 1)
+  // The old values, the first of the deletion, and the key that was put again.
+  assert.equal(store.stats.cacheMisses, 5000 + 2049 + 1)
   const slots = Array.from({ length: 4999 }, (_, i) => store.state.index.find(keyOf(i)))
   await store.applyCompaction(store.revision).ok?.finished
   assert.ok(slots.every((slot) => store.state.cache.peek(slot) === undefined))

@@ -186,10 +186,10 @@ export class StoreState {
   }
 
   /**
-   * Returns the value of row (`main`, `sub`), if the key was deleted next and the value is still cached. That row has no lease.
+   * Returns the value of row (`main`, `sub`), if the key was deleted next and the value is still cached. `lastLeaseOf` has its lease.
    *
    * The response and the events of a large deletion read the previous values after the apply. The deletion therefore
-   * leaves them in the cache, until they are evicted or compacted. It removes those with a lease, which the index forgets.
+   * leaves them in the cache, until they are evicted or compacted.
    */
   deletedValue(slot: number, main: number, sub: number): Buffer | undefined {
     const { index } = this

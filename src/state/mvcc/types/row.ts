@@ -11,7 +11,7 @@ import { assert } from '../../../base/assert.ts'
 import { assertNotFreed } from '../../../base/free-buffer.ts'
 import type { Slab } from '../../../base/slab.ts'
 import type { RawBuffer } from '../../../generated/runtime/codec.ts'
-import { revisionKey, revisionKeyBytes, writeRevisionKey } from '../../../storage/engine/keyspace.ts'
+import { revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey, writeTombstoneKey } from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, trailerBytes } from '../../../storage/engine/row-envelope.ts'
 import { detachKv, emptyValue, type KeyValue } from './key-value.ts'
 import type { KeyRow } from './requests.ts'
@@ -59,13 +59,21 @@ export function packRow(
 
 /** Encodes a tombstone in the on-disk format. */
 export function packTombstone(slab: Slab, key: string, main: number, sub: number): Buffer {
-  const row = encodeTombstone(key)
-  const rowKey = revisionKey(main, sub, true)
-  const packed = slab.allocate(row.length + rowKey.length + trailerBytes)
-  packed.set(row)
-  packed.set(rowKey, row.length)
-  finishPackedRow(packed, rowKey.length)
+  const packed = slab.allocate(keyFieldBytes(key.length) + tombstoneKeyBytes + trailerBytes)
+  writeTombstoneKey(packed, main, sub, writeKeyField(packed, 0, key))
+  finishPackedRow(packed, tombstoneKeyBytes)
   return packed
+}
+
+function keyFieldBytes(keyBytes: number): number {
+  return 1 + varintSize(keyBytes) + keyBytes
+}
+
+/** Returns the offset at which the field ends. */
+function writeKeyField(row: Buffer, start: number, key: string): number {
+  row[start] = tagKey
+  const at = writeVarint(row, start + 1, key.length)
+  return at + (row as RawBuffer).latin1Write(key, at, key.length)
 }
 
 function rowBytes(
@@ -87,7 +95,7 @@ export function bytesWithoutValue(
   version: number,
   lease: bigint,
 ): number {
-  let bytes = 1 + varintSize(keyBytes) + keyBytes
+  let bytes = keyFieldBytes(keyBytes)
   bytes += 1 + varintSize(createRevision) + 1 + varintSize(modRevision) + 1 + varintSize(version)
   if (lease !== 0n) bytes += 1 + varint64Size(lease)
   return bytes
@@ -126,9 +134,7 @@ function writeRow(
 ): number {
   assertNotFreed(value)
   const valueLength = value.length
-  row[start] = tagKey
-  let at = writeVarint(row, start + 1, key.length)
-  at += (row as RawBuffer).latin1Write(key, at, key.length)
+  let at = writeKeyField(row, start, key)
   row[at] = tagCreate
   at = writeVarint(row, at + 1, createRevision)
   row[at] = tagMod
@@ -165,9 +171,8 @@ export function decodeKeyRow(row: KeyRow): KeyValue {
 }
 
 export function encodeTombstone(key: string): Buffer {
-  const row = Buffer.allocUnsafe(1 + varintSize(key.length) + key.length)
-  row[0] = tagKey
-  row.write(key, writeVarint(row, 1, key.length), 'latin1')
+  const row = Buffer.allocUnsafe(keyFieldBytes(key.length))
+  writeKeyField(row, 0, key)
   return row
 }
 

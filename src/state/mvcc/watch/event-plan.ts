@@ -1,5 +1,5 @@
 /** Plans the events of a large watch message, so that a stream holds only their positions. Watchers of the same events share the work. */
-import { defined } from '../../../base/assert.ts'
+import { assert, defined } from '../../../base/assert.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, notFound } from '../index/key-index.ts'
@@ -183,50 +183,54 @@ async function readEvents(
 ): Promise<readonly EventRows[]> {
   const { index } = state
   const refs = runs.flatMap(({ main, sub, count, deleted, hasPrevious }, at) => {
-    const keys = deleted ? findDeletedKeys(index, { main, sub, count }, firstSlots[at] as number) : []
-    return Array.from({ length: count }, (_, i) => ({ main, sub: sub + i, deleted, hasPrevious, key: keys[i] }))
+    const slots = deleted ? findDeletedSlots(index, { main, sub, count }, firstSlots[at] as number) : []
+    return Array.from({ length: count }, (_, i) => ({ main, sub: sub + i, deleted, hasPrevious, slot: slots[i] }))
   })
-  const unknown = refs.filter(({ key }) => key === undefined)
-  const rows = await readRows(state, unknown)
-  let nextRow = 0
-  const changes = refs.map((ref) =>
-    ref.key === undefined ? decodeChange(index, ref, rows[nextRow++] as Buffer, ref.deleted) : deletionOf(ref.key, ref),
-  )
-  const cached = changes.map((change, i) => (refs[i]?.hasPrevious ? findCachedPrevious(state, change) : undefined))
-  const previousRefs = changes
-    .filter((_, i) => refs[i]?.hasPrevious && cached[i] === undefined)
-    .map((change) => defined(findPreviousRow(index, change), 'a pinned revision keeps its keys'))
-  const previousRows = (await readRows(state, previousRefs)).values()
-  return changes.map((change, i) => ({
+  const unknown = refs.filter(({ slot }) => slot === undefined)
+  const rows = (await readRows(state, unknown)).values()
+  const uncached: RowRef[] = []
+  const events = refs.map((ref) => {
+    const { hasPrevious, slot } = ref
+    const change =
+      slot === undefined
+        ? decodeChange(index, ref, rows.next().value as Buffer, ref.deleted)
+        : deletionOf(index.slots.keyOf(slot), ref)
+    if (!hasPrevious) return { change, previous: undefined }
+    const previous = findPrevious(state, slot ?? index.find(change.kv.key), change.kv)
+    if ('main' in previous) uncached.push(previous)
+    return { change, previous }
+  })
+  const stored = (await readRows(state, uncached)).values()
+  return events.map(({ change, previous }) => ({
     change,
-    previousRow: refs[i]?.hasPrevious ? (cached[i] ?? previousRows.next().value) : undefined,
+    previousRow: previous !== undefined && 'main' in previous ? stored.next().value : previous,
   }))
 }
 
-function findCachedPrevious(state: StoreState, { deleted, kv: { key, modRevision } }: Change): KeyValue | undefined {
+/** Returns the previous key-value if a deletion has left it in the cache, or else the position of its row. */
+function findPrevious(state: StoreState, slot: number, { key, modRevision }: KeyValue): KeyValue | RowRef {
   const { index } = state
-  const slot = deleted ? index.find(key) : -1
   const record = slot < 0 ? notFound : index.visibleRecordAt(slot, modRevision - 1)
-  if (record === notFound) return undefined
-  const main = index.mainRevisionOf(slot, record)
-  const value = state.deletedValue(slot, main, index.subRevisionOf(slot, record))
-  if (value === undefined) return undefined
+  assert(record !== notFound, 'a pinned revision keeps its keys', modRevision)
+  const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
+  const value = state.deletedValue(slot, main, sub)
+  if (value === undefined) return { main, sub }
   const [createRevision, version] = [index.createRevisionOf(slot, record), index.versionOf(slot, record)]
-  const kv = { key, createRevision, modRevision: main, version, value, lease: 0n }
+  const kv = { key, createRevision, modRevision: main, version, value, lease: index.slots.lastLeaseOf(slot) }
   // A row from a restored snapshot may be longer than its shortest encoding, and the plan has announced its size.
-  return keyRowBytes(kv) === index.rowBytesOf(slot, record) - revisionKeyBytes ? kv : undefined
+  return keyRowBytes(kv) === index.rowBytesOf(slot, record) - revisionKeyBytes ? kv : { main, sub }
 }
 
 /**
- * Returns the keys of a run's first tombstones, whose rows then need not be read, because they hold only the key.
+ * Returns the slots of a run's first tombstones, whose rows then need not be read, because they hold only the key.
  * A range is deleted in key order, so its keys follow the first in the index. A lease's keys may be too far apart.
  */
-function findDeletedKeys(
+function findDeletedSlots(
   index: KeyIndex,
   { main, sub, count }: Pick<RowRun, 'main' | 'sub' | 'count'>,
   firstSlot: number,
-): string[] {
-  const found: string[] = []
+): number[] {
+  const found: number[] = []
   let from: string | undefined = firstSlot < 0 ? undefined : index.slots.keyOf(firstSlot)
   for (let round = 0; round < visitsPerTombstone && from !== undefined && found.length < count; round++) {
     const slots: number[] = []
@@ -235,7 +239,7 @@ function findDeletedKeys(
       const record = index.recordAt(slot, main)
       if (record === notFound || index.mainRevisionOf(slot, record) !== main) continue
       if (found.length < count && index.subRevisionOf(slot, record) === sub + found.length)
-        found.push(index.slots.keyOf(slot))
+        found.push(slot)
     }
   }
   return found

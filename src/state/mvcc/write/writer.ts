@@ -89,7 +89,7 @@ export class Writer {
     const live = known && index.isLive(slot)
     const oldLease = live ? index.slots.leaseOf(slot) : 0n
     const previous = this.#recordingChanges && live ? this.#previous(slot, loaded) : undefined
-    const oldValue = this.#undoable && known ? cache.get(slot) : undefined
+    const oldValue = this.#undoable && live ? cache.get(slot) : undefined
     if (known) index.putAt(slot, key, this.#main, this.#sub)
     else slot = index.putNew(key, this.#main, this.#sub)
     if (this.#undoable) this.#undo.push({ slot, known, value: oldValue, lease: oldLease })
@@ -118,9 +118,9 @@ export class Writer {
     const previous = this.#recordingChanges ? this.#previous(slot, loaded) : undefined
     if (this.#undoable) this.#undo.push({ slot, known: true, value: cache.get(slot), lease })
     this.#deletedBytes += index.rowBytesOf(slot, newestRecord)
-    if (lease !== 0n || !isLarge(this.#sub, this.#deletedBytes)) cache.delete(slot)
+    if (!isLarge(this.#sub, this.#deletedBytes)) cache.delete(slot)
     index.tombstone(slot, this.#main, this.#sub)
-    if (lease !== 0n) this.#moveLease(slot, key, lease, 0n)
+    if (lease !== 0n) this.#leaseMoves.push({ key, from: lease, to: 0n })
     const packed = packTombstone(log.slab, key, this.#main, this.#sub)
     log.add(this.#main, packed, true)
     index.setRowBytes(slot, packed.length - trailerBytes)
