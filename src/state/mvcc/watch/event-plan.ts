@@ -92,8 +92,10 @@ export class EventPlanner {
   }
 
   async #layOut({ watcher, events, changes }: EventSelection, sizes: EventSizes): Promise<Layout> {
-    const { index, compactRevision, waitForTurn } = this.#state
+    const { index, waitForTurn } = this.#state
     const firstRevision = (events[0] as Event).kv.modRevision
+    // A synced watcher's revision was pinned before any compaction could reach its previous values.
+    const compactRevision = watcher.status === 'synced' ? 0 : this.#state.compactRevision
     let list = { count: 0, encodedBytes: 0 }
     const lists = [list]
     const batches: EventBatch[] = []
@@ -238,8 +240,7 @@ function findDeletedSlots(
     for (const slot of slots) {
       const record = index.recordAt(slot, main)
       if (record === notFound || index.mainRevisionOf(slot, record) !== main) continue
-      if (found.length < count && index.subRevisionOf(slot, record) === sub + found.length)
-        found.push(slot)
+      if (found.length < count && index.subRevisionOf(slot, record) === sub + found.length) found.push(slot)
     }
   }
   return found
