@@ -11,7 +11,12 @@ import { assert } from '../../../base/assert.ts'
 import { assertNotFreed } from '../../../base/free-buffer.ts'
 import type { Slab } from '../../../base/slab.ts'
 import type { RawBuffer } from '../../../generated/runtime/codec.ts'
-import { revisionKeyBytes, tombstoneKeyBytes, writeRevisionKey, writeTombstoneKey } from '../../../storage/engine/keyspace.ts'
+import {
+  revisionKeyBytes,
+  tombstoneKeyBytes,
+  writeRevisionKey,
+  writeTombstoneKey,
+} from '../../../storage/engine/keyspace.ts'
 import { finishPackedRow, trailerBytes } from '../../../storage/engine/row-envelope.ts'
 import { detachKv, emptyValue, type KeyValue } from './key-value.ts'
 import type { KeyRow } from './requests.ts'

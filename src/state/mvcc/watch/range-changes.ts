@@ -33,6 +33,8 @@ export interface RangeChanges {
   /** True if the range has further changes. */
   readonly hasMore: boolean
   readonly keysVisited: number
+  /** The changes that were sorted, and then displaced by older ones. Almost all are, if later keys have older revisions. */
+  readonly displaced: number
 }
 
 export function spanOf({ key, rangeEnd }: KeyRange): KeySpan {
@@ -79,7 +81,8 @@ export async function findRangeChanges(
     }
   }
   oldest.trim()
-  return { from, refs: oldest.refs, upTo: oldest.upTo, hasMore: oldest.upTo < revision, keysVisited }
+  const { refs, upTo, displaced } = oldest
+  return { from, refs, upTo, hasMore: upTo < revision, keysVisited, displaced }
 }
 
 /** Returns the changes of the watch message that starts at revision `from`, and the last revision that it covers. */
@@ -107,6 +110,7 @@ export function isInMemory({ index, cache }: StoreState, { main, sub, slot, dele
 class OldestChanges {
   readonly refs: ChangeRef[] = []
   upTo: number
+  displaced = 0
   readonly #from: number
   #addedSinceTrim = 0
 
@@ -137,6 +141,8 @@ class OldestChanges {
     const excess = refs[searchedChanges]
     if (excess === undefined) return
     this.upTo = excess.main - 1
-    refs.length = refs.findIndex(({ main }) => main === excess.main)
+    const kept = refs.findIndex(({ main }) => main === excess.main)
+    this.displaced += refs.length - kept
+    refs.length = kept
   }
 }

@@ -99,6 +99,15 @@ test('a replay takes cached values from memory, and searches the index once for 
   assert.ok(keys < 3 * 11_000, `${keys} keys were visited`)
 })
 
+test('a replay of keys that were written in descending order does not search them again and again', async (t) => {
+  const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
+  const count = 150_000
+  for (let i = 0; i < count; i++) fixture.store.applyPut(putOf(`a/${999_999 - i}`, 'v'))
+  const { events, keys } = await resume(t, fixture, { key: 'a/', rangeEnd: 'a0', startRevision: 1 })
+  assert.equal(events, count)
+  assert.ok(keys < 8 * count, `${keys} keys were visited`)
+})
+
 test('a revision with more changes than a search can hold arrives whole, between the others', async () => {
   const fixture = await TestStore.open()
   const keys = Array.from({ length: 9000 }, (_, i) => keyOf('a/', i))

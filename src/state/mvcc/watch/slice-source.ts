@@ -13,7 +13,7 @@ import type { KeyRange } from './watch-stream.ts'
 import type { Watcher } from './watcher.ts'
 
 /** Costs in units of one scanned row. A visit is that of a key in the index, or of a watcher in the queue. */
-const cost = { pointRead: 1.2, changeInMemory: 0.2, foundChange: 0.15, visit: 1 / 256 } as const
+const cost = { pointRead: 1.2, changeInMemory: 0.2, foundChange: 0.15, displaced: 0.04, visit: 1 / 256 } as const
 /** Each search takes up to 600 KiB. */
 const searchesKept = 4
 /** After a search has favored a scan, scans do this many times its work before the next search. */
@@ -75,8 +75,8 @@ export class SliceSource {
   }
 }
 
-function searchCost({ refs, keysVisited }: RangeChanges): number {
-  return refs.length * cost.foundChange + keysVisited * cost.visit
+function searchCost({ refs, keysVisited, displaced }: RangeChanges): number {
+  return refs.length * cost.foundChange + displaced * cost.displaced + keysVisited * cost.visit
 }
 
 /** Returns the revision from which a scan is cheaper than reading the changes found, or undefined if it is not. */
