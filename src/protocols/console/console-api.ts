@@ -35,6 +35,7 @@ import {
 } from './messages.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
+import { attemptHeader, WriteAttempts } from './write-attempts.ts'
 
 export interface ApiOptions extends MemberPorts {
   readonly gateway: GatewayOptions
@@ -54,6 +55,7 @@ const noPageToken = failure(
   Code.Unauthenticated,
   `keelson: ${pageTokenHeader} must carry the pageToken of ${routes.session}`,
 )
+const repeatedAttempt = failure(Code.Unavailable, 'keelson: the connection broke before the response arrived')
 const loginReasons: ReadonlySet<Reason | undefined> = new Set(['UserEmpty', 'InvalidAuthToken', 'AuthOldRevision'])
 
 export class ConsoleApi {
@@ -62,6 +64,7 @@ export class ConsoleApi {
   readonly #sessions: Sessions
   readonly #gateway: Gateway
   readonly #feed: ClusterFeed
+  readonly #attempts = new WriteAttempts()
   readonly #router = new Router<(response: ServerResponse, route: string, session?: UserSession) => Promise<void>>({
     [`${routes.gateway}*`]: (response, route, session) => this.#forward(route, response, session),
     [routes.cluster]: (response) => this.#streamCluster(response),
@@ -219,6 +222,7 @@ export class ConsoleApi {
     const need = path.startsWith('/v3/auth/') ? 'authenticated' : probeKeyRead
     if (loginReasons.has(await this.#checkPermission(response, session, need)))
       this.#denyAnonymous(routes.gateway, response)
+    if (!this.#attempts.admit(response.req.headers[attemptHeader])) throw repeatedAttempt
     if (session !== undefined) response.req.headers.authorization = session.token
     if (!response.closed) this.#gateway.serve(path, response.req, response, session?.identity)
   }

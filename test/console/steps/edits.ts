@@ -99,12 +99,71 @@ export const editSteps: Steps = {
     assert.deepEqual(await stored(client, '/lost/'), {})
   },
 
+  async 'keys that another client has consumed are not created again, by the page or by the browser'({ tab, client }) {
+    const consume = () => client.kv.delete('/queue/', { prefix: true })
+    const assertConsumed = async () => {
+      await tab.sees(/may have taken effect\. Another client has also changed/)
+      assert.deepEqual(await stored(client, '/queue/'), {})
+    }
+    const resend = (route: string) =>
+      tab.page.route(
+        `**/${route}`,
+        (request) =>
+          request
+            .fetch()
+            .then(consume)
+            .then(() => request.continue()),
+        { times: 1 },
+      )
+    await write(client, { '/jobs/a': '1' })
+    for (const fault of [(route: string) => loseResponse(tab, route, consume), resend]) {
+      await startMove(tab, 'Copy', '/jobs/', '/queue/')
+      await fault('explorer/apply')
+      await tab.submit('Apply 1 change')
+      await assertConsumed()
+      await tab.click('Close')
+
+      await tab.click('New key')
+      await fault('kv/txn')
+      await tab.submit('Save', { Key: '/queue/b' })
+      await assertConsumed()
+      await tab.click('Close')
+    }
+    // A write that never arrived is sent again, although the key has an older deletion.
+    await tab.click('New key')
+    await tab.page.route('**/kv/txn', (request) => request.abort(), { times: 1 })
+    await tab.finish('Save', { Key: '/queue/b' })
+    assert.deepEqual(await stored(client, '/queue/'), { b: '' })
+  },
+
+  async 'closing a dialog cancels its preview without a question or an error'({ tab }) {
+    await tab.page.route('**/explorer/preview', () => undefined, { times: 1 })
+    await Promise.all([tab.page.waitForRequest('**/explorer/preview'), startMove(tab, 'Copy', '/jobs/', '/never/')])
+    await Promise.all([
+      tab.page.waitForEvent('requestfailed', (request) => request.url().endsWith('/preview')),
+      tab.click('Close'),
+    ])
+    await tab.dialog.waitFor({ state: 'detached' })
+    assert.equal(await tab.page.locator('.toast', { hasText: /not responding|abort/ }).count(), 0)
+  },
+
+  async 'an undo covers the whole revision on a member of 0.8, which marks no row as partial'({ tab, client }) {
+    await write(client, { '/unmarked/a/1': '', '/unmarked/b/1': '' })
+    await tab.page.route('**/explorer/changes', async (route) =>
+      route.fulfill({ body: (await (await route.fetch()).text()).replaceAll('"partial"', '"unknown"') }),
+    )
+    await tab.go('changes//unmarked/a/')
+    await tab.click('Undo')
+    await tab.confirm('Apply 2 changes', '/unmarked/')
+    await tab.page.unrouteAll({ behavior: 'wait' })
+  },
+
   async 'a rename of keys that another client has deleted is not reported as done'({ tab, client }) {
-    await write(client, { '/gone/a': '1' })
+    await write(client, { '/gone/a': '1', '/gone/b': '2', '/gone2/a': '1' })
     await startMove(tab, 'Rename', '/gone/', '/gone2/')
-    await tab.sees('1 to delete')
-    await client.kv.delete('/gone/a')
-    await tab.submit('Apply 2 changes', { Type: '/gone/' })
+    await tab.sees('2 to delete')
+    await client.kv.delete('/gone/', { prefix: true })
+    await tab.submit('Apply 4 changes', { Type: '/gone/' })
     await tab.sees('Nothing was written')
     await tab.sees('There is nothing to change')
     await tab.click('Close')

@@ -12,7 +12,7 @@ import type { Pair } from '../../../../operations/key-files/key-files.ts'
 import type { Int64 } from '../../messages.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
-import { compareAndSet, hasLeaseEnded, type KeyValue, parseLeaseId } from '../server/etcd.ts'
+import { compareAndSet, hasLeaseEnded, type KeyValue, parseLeaseId, range } from '../server/etcd.ts'
 import { UnknownOutcome, type WriteContext, writeOnce } from '../server/outcome.ts'
 import { Comparison } from '../ui/comparison.tsx'
 import { Dialog, type DialogWork, FormDialog } from '../ui/dialog.tsx'
@@ -77,17 +77,19 @@ function describeConflict({ found, isLeaseGone }: Conflict, isNew: boolean): { t
 async function save(
   pair: Pair & { lease: Int64 | undefined },
   seen: KeyValue | undefined,
-  unconfirmed: readonly Bytes[],
+  unconfirmed: readonly Pair[],
   context: WriteContext,
 ): Promise<{ found: KeyValue | undefined } | undefined> {
   let found: KeyValue | undefined
-  const send = async () => {
-    const result = await compareAndSet(pair, seen?.modRevision ?? 0)
-    found = result.found
-    return result.succeeded
+  const read = () => range({ key: pair.key, prefix: false })
+  const holds = ({ key, value }: Pair) => found?.key === key && found.value === value && found.lease === pair.lease
+  const isInEffect = async () => {
+    found = (await read()).kvs[0]
+    return holds(pair)
   }
-  const holds = (value: Bytes) => found?.value === value && found.lease === pair.lease
-  if (await writeOnce({ send, isInEffect: async () => holds(pair.value) }, context)) return undefined
+  const send = () => compareAndSet(pair, seen?.modRevision ?? 0)
+  const creates = seen === undefined ? { key: pair.key, revision: (await read()).revision } : undefined
+  if (await writeOnce({ send, isInEffect, creates }, context)) return undefined
   // The user's own earlier draft is no conflict.
   return unconfirmed.some(holds) ? save(pair, found, [], context) : { found }
 }
@@ -99,8 +101,8 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
   const [lastConflict, setConflict] = useState<Conflict>()
   const conflict = lastConflict?.key === key ? lastConflict : undefined
   const [isFolderNameQuestioned, setFolderNameQuestioned] = useState(false)
-  /** The values of earlier attempts whose outcome is unknown. */
-  const unconfirmed = useRef<Bytes[]>([]).current
+  /** The earlier attempts whose outcome is unknown. */
+  const unconfirmed = useRef<Pair[]>([]).current
   const { status, run } = useWriteStatus()
   const isFolderName = kv === undefined && key.endsWith('/')
   const work: DialogWork = async (fields, closed) => {
@@ -115,7 +117,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
     const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : keptLease
     const rejection = await run(closed, (context) => save({ key, value, lease }, seen, unconfirmed, context)).catch(
       (error: Error) => {
-        if (error instanceof UnknownOutcome) unconfirmed.push(value)
+        if (error instanceof UnknownOutcome) unconfirmed.push({ key, value })
         // The key was already deleted, and its lease has ended since.
         if (kv !== undefined && error.message.endsWith(errorTable.LeaseNotFound.text)) return { found: undefined }
         throw error

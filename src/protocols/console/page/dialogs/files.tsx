@@ -49,7 +49,7 @@ export function Import() {
     )
   }
   return (
-    <FormDialog title="Import" action="Preview" work={work}>
+    <FormDialog title="Import" action="Preview" onlyReads work={work}>
       <p>
         JSON or YAML: an export of this console, a mapping of keys to values, or the output of{' '}
         <code>etcdctl get -w json</code>.

@@ -33,7 +33,7 @@ export function Restore({ selection, revision }: { selection: Selection; revisio
     return preview(`Restore revision ${revert.revision}`, { name: key, edits: [{ revert }], next }, closed)
   }
   return (
-    <FormDialog title="Restore" action="Preview" work={work}>
+    <FormDialog title="Restore" action="Preview" onlyReads work={work}>
       <p>
         Put <SelectionText selection={selection} /> back to an earlier revision. This is a new write, so the history
         stays.
@@ -63,7 +63,7 @@ export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' |
     return preview(`${verb} ${confirmationText(key)} to ${confirmationText(to)}`, { ...plan, next }, closed)
   }
   return (
-    <FormDialog title={verb} action="Preview" work={work}>
+    <FormDialog title={verb} action="Preview" onlyReads work={work}>
       <p>
         {verb} <SelectionText selection={selection} />.
       </p>

@@ -1,4 +1,7 @@
-/** Undoes a row of the Changes screen, whose filters may show only a part of the revision. */
+/**
+ * Undoes a row of the Changes screen, whose filters may show only a part of the revision. A member of 0.8 does not mark such a
+ * row as `partial`, so the revision is always read again.
+ */
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { formatQuantity } from '../formats/units.ts'
@@ -32,7 +35,7 @@ function revertTo(revision: number, prefix: Bytes) {
 export function Undo({ change }: { change: ChangedRevision }) {
   const revision = int64ToNumber(change.revision)
   const plan = async (signal: AbortSignal): Promise<Plan> => {
-    const whole = change.partial ? await readRevision(revision, '', signal) : change
+    const whole = await readRevision(revision, '', signal)
     const folder = findFolder(whole)
     return {
       name: folder.length > 1 ? folder : `revision ${revision}`,
@@ -53,8 +56,8 @@ export function RestoreBefore({ change, prefix }: { change: ChangedRevision; pre
       readRevision(revision, prefix, signal),
       readRevision(revision, '', signal),
     ])
-    if (!inside.partial) return undefined
     const count = int64ToNumber(whole.count) - int64ToNumber(inside.count)
+    if (count === 0 && !inside.partial) return undefined
     return (
       <>
         <p>
@@ -70,7 +73,7 @@ export function RestoreBefore({ change, prefix }: { change: ChangedRevision; pre
   const plan = async (signal: AbortSignal): Promise<Plan> => ({
     name: prefix,
     edits: [{ revert: revertTo(revision - 1, prefix) }],
-    omission: change.partial && (await describeOutside(signal)),
+    omission: await describeOutside(signal),
   })
   return <EditDialog title={`Restore ${confirmationText(prefix)} to revision ${revision - 1}`} plan={plan} />
 }

@@ -3,8 +3,10 @@ import { errorTable, type Reason } from '../../../../base/errors.ts'
 
 const doctor = 'Run keelsonctl doctor to find the cause.'
 const retry = 'Try again in a moment.'
-const logIn = 'Your session has expired or changed, so nothing was done. Log in if the page asks you to, and try again.'
+const logIn = 'Your session has expired or changed. Log in if the page asks you to, and try again.'
 const timedOut = `The request timed out. If it was a write, it may still take effect. ${doctor}`
+/** A member of 0.8 lacks some routes, and `keelsonctl console` can switch to such a member while the page is open. */
+const otherRelease = 'This page comes from another release than the member that now serves it. Reload the page.'
 const staleList = 'It may have been changed by another user: check the current list.'
 
 /** Each follows the error's own text. */
@@ -71,7 +73,7 @@ const rewordings: Readonly<Partial<Record<Reason, string>>> = {
   InvalidAuthToken: logIn,
   InvalidAuthManagement: 'While authentication is on, the user root and the role root cannot be deleted, and root keeps that role. Disable authentication first.',
   Unhealthy: 'Too few members have been connected for the last few seconds, so this change could cost the quorum. Bring back or remove the members that do not respond, and try again.',
-  Overloaded: `The member is overloaded or cannot serve requests now, and has done nothing. ${retry}`,
+  Overloaded: `The member is overloaded or cannot serve requests now, and has rejected this one. ${retry}`,
 }
 
 const byText = new Map<string, Reason>(Object.entries(errorTable).map(([reason, { text }]) => [text, reason as Reason]))
@@ -82,6 +84,7 @@ const sessionError = /^keelson: (log in first|\S+ must carry the pageToken)/
 /** @param shown the message as it is shown without a remedy */
 export function addRemedy(message: string, shown: string): string {
   if (sessionError.test(message)) return logIn
+  if (message === 'Not Found') return otherRelease
   const reason = byText.get(message.replace(/^rpc error: code = \w+ desc = /, ''))
   if (reason === undefined) return shown
   const remedy = remedies[reason]

@@ -9,7 +9,7 @@ import { describeError } from '../formats/errors.ts'
 import { decodeBase64, int64ToNumber, range } from './etcd.ts'
 import { UnknownOutcome, type WriteContext, writeOnce } from './outcome.ts'
 import { listSizeQuotas } from './quotas.ts'
-import { call, RequestFailure } from './requests.ts'
+import { call, callOnce, RequestFailure } from './requests.ts'
 
 /** One transaction of an edit. */
 export interface Batch {
@@ -90,14 +90,15 @@ async function isInEffect({ edit, preview }: Batch): Promise<boolean> {
   const put = writes.find(({ action }) => action !== 'DELETE')
   if (put === undefined) return true
   const [kv] = (await range({ key: decodeBase64(put.key), prefix: false })).kvs
-  return kv?.value.length === (put.after_bytes ?? 0) && kv.value.startsWith(decodeBase64(put.after), put.offset)
+  if (kv === undefined || kv.modRevision <= int64ToNumber(preview.header.revision)) return false
+  return kv.value.length === (put.after_bytes ?? 0) && kv.value.startsWith(decodeBase64(put.after), put.offset)
 }
 
 /** @param wholeGrowth for the first write of a revert, which the member checks again because the store may have grown */
 async function applyBatch(batch: Batch, wholeGrowth: object | undefined, context: WriteContext): Promise<void> {
   const { edit, preview } = batch
   const checked = 'revert' in edit ? { revert: { ...edit.revert, whole_growth: wholeGrowth } } : edit
-  const apply = () => call<EditResponse>(routes.apply, { ...checked, digest: preview.digest })
+  const apply = () => callOnce<EditResponse>(routes.apply, { ...checked, digest: preview.digest })
   const waitForRate = async (ms: number) => {
     context.onWait('A write rate quota delays these changes. Keep this page open.')
     await new Promise((resolve) => setTimeout(resolve, ms))
@@ -114,7 +115,11 @@ async function applyBatch(batch: Batch, wholeGrowth: object | undefined, context
       'Nothing was written, because the store has grown since the preview. The new preview says what to do.',
     )
   }
-  if (!(await writeOnce({ send, isInEffect: () => isInEffect(batch) }, context))) throw new KeysChanged()
+  const writes = preview.changes?.filter(isWrite) ?? []
+  const creates = writes.every(({ action }) => action === 'CREATE')
+    ? { key: decodeBase64(writes[0]?.key), revision: int64ToNumber(preview.header.revision) }
+    : undefined
+  if (!(await writeOnce({ send, isInEffect: () => isInEffect(batch), creates }, context))) throw new KeysChanged()
 }
 
 class KeysChanged extends Error {

@@ -4,7 +4,7 @@ import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import type { Pair } from '../../../../operations/key-files/key-files.ts'
 import { type Base64, type Int64, routes } from '../../messages.ts'
-import { call } from './requests.ts'
+import { call, callOnce } from './requests.ts'
 
 export interface WireKeyValue {
   readonly key: Base64
@@ -37,10 +37,6 @@ interface RangeResponse {
   readonly kvs?: readonly WireKeyValue[]
   readonly more?: boolean
   readonly count?: Int64
-}
-interface TxnResponse {
-  readonly succeeded?: boolean
-  readonly responses?: readonly { readonly response_range?: RangeResponse }[]
 }
 
 export function etcd<T>(path: string, request?: object, signal?: AbortSignal): Promise<T> {
@@ -103,18 +99,18 @@ export async function* readPages(selection: Selection, revision: number | undefi
   }
 }
 
-/**
- * Writes the pair if the key's mod revision is `modRevision` (0 for a missing key). Otherwise returns the current
- * value.
- */
-export async function compareAndSet(pair: Pair & { lease: Int64 | undefined }, modRevision: number) {
+/** Resolves to false if the comparison fails. */
+async function txn(request: object): Promise<boolean> {
+  return (await callOnce<{ succeeded?: boolean }>(`${routes.gateway}kv/txn`, request)).succeeded === true
+}
+
+/** Writes the pair if the key's mod revision is `modRevision` (0 for a missing key). */
+export function compareAndSet(pair: Pair & { lease: Int64 | undefined }, modRevision: number): Promise<boolean> {
   const key = btoa(pair.key)
-  const { succeeded = false, responses } = await etcd<TxnResponse>('kv/txn', {
+  return txn({
     compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: modRevision }],
     success: [{ request_put: { key, value: btoa(pair.value), lease: pair.lease } }],
-    failure: [{ request_range: { key } }],
   })
-  return { succeeded, found: responses?.[0]?.response_range?.kvs?.map(decodeKeyValue)[0] }
 }
 
 export async function hasLeaseEnded(id: Int64): Promise<boolean> {
@@ -122,10 +118,9 @@ export async function hasLeaseEnded(id: Int64): Promise<boolean> {
 }
 
 /** Deletes the selection, unless one of its keys was written after `revision`. */
-export async function deleteIfUnchanged(selection: Selection, revision: number): Promise<boolean> {
-  const { succeeded = false } = await etcd<TxnResponse>('kv/txn', {
+export function deleteIfUnchanged(selection: Selection, revision: number): Promise<boolean> {
+  return txn({
     compare: [{ ...toKeyRange(selection), target: 'MOD', result: 'LESS', mod_revision: revision + 1 }],
     success: [{ request_delete_range: toKeyRange(selection) }],
   })
-  return succeeded
 }

@@ -1,6 +1,7 @@
 /** Requests to the member that serves the page, and the current session. */
 import { Code } from '../../../../base/errors.ts'
 import { type ApiError, pageTokenHeader, routes, type Session, type StreamLine } from '../../messages.ts'
+import { attemptHeader } from '../../write-attempts.ts'
 import { Store } from '../ui/store.ts'
 
 export const sessionStore = new Store<Session | undefined>(undefined)
@@ -25,7 +26,13 @@ export class RequestFailure extends Error {
   }
 }
 
+/** True if the page itself has canceled the request. */
+export function isAbort(error: unknown): boolean {
+  return error instanceof DOMException && error.name === 'AbortError'
+}
+
 function unreachable(cause: unknown): never {
+  if (isAbort(cause)) throw cause
   throw new RequestFailure(Code.Unavailable, 'The member is not responding. Check that it is running and reachable.', {
     cause,
   })
@@ -51,9 +58,9 @@ export async function loadSession(): Promise<void> {
   sessionStore.set(await response.json())
 }
 
-async function post(route: string, request: object, signal: AbortSignal | null): Promise<Response> {
+async function post(route: string, request: object, signal: AbortSignal | null, extraHeaders = {}): Promise<Response> {
   const send = () => {
-    const headers = { 'content-type': 'application/json', [pageTokenHeader]: session().pageToken }
+    const headers = { 'content-type': 'application/json', [pageTokenHeader]: session().pageToken, ...extraHeaders }
     return fetch(route, { method: 'POST', headers, body: JSON.stringify(request), signal }).catch(unreachable)
   }
   const { pageToken, user } = session()
@@ -66,6 +73,12 @@ async function post(route: string, request: object, signal: AbortSignal | null):
 
 export async function call<T>(route: string, request: object = {}, signal?: AbortSignal): Promise<T> {
   return (await post(route, request, signal ?? null)).json().catch(unreachable)
+}
+
+/** Like `call`, but fails with `Unavailable` if the browser resends the request. */
+export async function callOnce<T>(route: string, request: object): Promise<T> {
+  const id = crypto.getRandomValues(new Uint32Array(4)).join('-')
+  return (await post(route, request, null, { [attemptHeader]: id })).json().catch(unreachable)
 }
 
 export async function* stream<T>(route: string, request: object, signal: AbortSignal): AsyncGenerator<T> {

@@ -8,6 +8,7 @@ import { CircleAlert, CircleCheck, X } from 'lucide-preact'
 import { type ComponentChildren, Fragment, type VNode } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { describeError } from '../formats/errors.ts'
+import { isAbort } from '../server/requests.ts'
 import { type FormValues, useSubmit } from './form.tsx'
 import { refresh } from './load.tsx'
 import { Button, type ChildrenProps, Failure } from './parts.tsx'
@@ -120,6 +121,8 @@ interface FormDialogProps extends DialogProps {
   /** For destructive actions: the name that the user must type to confirm. */
   readonly confirm?: string | undefined
   readonly work: DialogWork
+  /** True if the work changes nothing, so that closing the dialog just cancels it. */
+  readonly onlyReads?: boolean
   /** What the user is confirming. If it changes, the name must be typed again. */
   readonly subject?: unknown
   /** Shown above the button, like an error, where it is always in view. */
@@ -131,7 +134,16 @@ function ignoreDoubleClick(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault()
 }
 
-export function FormDialog({ action, confirm, work, subject, status, children, ...dialog }: FormDialogProps) {
+export function FormDialog({
+  action,
+  confirm,
+  work,
+  onlyReads,
+  subject,
+  status,
+  children,
+  ...dialog
+}: FormDialogProps) {
   const [typed, setTyped] = useState('')
   useLayoutEffect(() => setTyped(''), [subject])
   const closing = useMemo(() => new AbortController(), [])
@@ -145,7 +157,7 @@ export function FormDialog({ action, confirm, work, subject, status, children, .
       if (typeof outcome === 'string') current.set(undefined)
       else openDialog(outcome)
     } catch (failure) {
-      if (signal.aborted) showToast(describeError((failure as Error).message), { isError: true })
+      if (signal.aborted && !isAbort(failure)) showToast(describeError((failure as Error).message), { isError: true })
       throw failure
     } finally {
       refresh()
@@ -154,7 +166,7 @@ export function FormDialog({ action, confirm, work, subject, status, children, .
   const destroys = confirm !== undefined
   const isReady = action !== undefined && (!destroys || typed === confirm)
   return (
-    <Dialog {...dialog} closeQuestion={busy ? runningQuestion : dialog.closeQuestion}>
+    <Dialog {...dialog} closeQuestion={busy && !onlyReads ? runningQuestion : dialog.closeQuestion}>
       <form class="stack" onSubmit={isReady ? onSubmit : (event) => event.preventDefault()}>
         <fieldset class="stack" disabled={busy}>
           {children}
