@@ -229,7 +229,7 @@ export const flags = {
   'leader-priority': keelson(uint32, defaultLeaderPriority, 'Leadership moves to the healthy member with the highest priority. A member with 0 leads only if no other healthy member can.'),
   'leader-priority-rules': keelson(priorityRules, [], 'Priorities for members that share a configuration, such as name:m3=0,zone:east=2. The first rule that matches --name or --zone replaces --leader-priority.'),
   zone: keelson(text, '', "This member's zone, for --leader-priority-rules."),
-  'early-commit': keelson(bool, true, 'A follower commits a write once it knows that a majority has stored it, which saves a round trip with three voters, and a hop with more. The regions of --enable-c-raft commit early regardless. Default: false if --enable-fast-path=false is given.'),
+  'early-commit': keelson(bool, true, 'A follower commits a write once it knows that a majority has stored it, which saves a round trip with three voters, and a hop with more. Default: false if --enable-fast-path=false is given without --enable-c-raft.'),
   'enable-fast-path': keelson(bool, false, 'Experimental: with more than three voters, a follower proposes a write to all voters at once, into a slot of the log. Takes effect once all members enable it.'),
   'fast-path-window': fastPathLimit('window', int, 'Number of log indexes above the commit index that fast proposals may use.'),
   'fast-path-max-entry-bytes': fastPathLimit('maxEntryBytes', bytes, 'Maximum size of a write on the fast path. Larger writes take the classic path.'),
