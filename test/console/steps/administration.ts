@@ -50,6 +50,23 @@ export const administrationSteps: Steps = {
     assert.equal(await limits(), undefined)
   },
 
+  async "a request that the browser resends does not replace another administrator's later change"({ tab, client }) {
+    await tab.page.route(
+      '**/quota/set',
+      async (route) => {
+        await route.fetch()
+        await client.quotas.remove('/resent/')
+        await route.continue()
+      },
+      { times: 1 },
+    )
+    await tab.click('Set a quota')
+    await tab.submit('Save', { Prefix: '/resent/', Keys: '5' })
+    await tab.sees('may have taken effect', tab.dialog)
+    assert.deepEqual((await client.quotas.list({ prefix: '/resent/' })).quotas, [])
+    await tab.click('Close')
+  },
+
   async 'writes that a rate rejects on any member are shown, until the rate is raised'({ tab, client, cluster }) {
     await using writer = new Client({ endpoints: cluster.endpoints.slice(-1), requestTimeoutMs: 60_000 })
     await client.quotas.set('/rate/', { writeBytesPerSecond: 10 })

@@ -11,7 +11,7 @@ import {
 } from '../../messages.ts'
 import { writeAndConfirm, writeRepeatable } from '../server/admin-write.ts'
 import { markServingMemberRemoved, memberName } from '../server/cluster.ts'
-import { etcd } from '../server/etcd.ts'
+import { etcd, etcdOnce } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { Field, type FormValues } from '../ui/form.tsx'
@@ -79,7 +79,7 @@ export function Remove(member: ClusterMember) {
 
 export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
   const request = { action: 'DEACTIVATE', memberID: toDecimalId(memberId), alarm }
-  const work = () => writeRepeatable(etcd('maintenance/alarm', request)).then(() => `Disarmed ${alarm}.`)
+  const work = () => writeRepeatable(etcdOnce('maintenance/alarm', request)).then(() => `Disarmed ${alarm}.`)
   return (
     <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} work={work}>
       <p>

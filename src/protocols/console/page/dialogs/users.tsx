@@ -2,7 +2,7 @@
 import { openEnd, prefixEnd } from '../../../../base/key-range.ts'
 import { escapeName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { writeAndConfirm, writeRepeatable } from '../server/admin-write.ts'
-import { decodeBase64, etcd, toKeyRange } from '../server/etcd.ts'
+import { decodeBase64, etcdOnce, toKeyRange } from '../server/etcd.ts'
 import { listPermissions, listRoles, listRolesOf, loadLogins, type Permission } from '../server/users.ts'
 import { FormDialog } from '../ui/dialog.tsx'
 import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
@@ -71,7 +71,7 @@ export function AddUser() {
 
 export function ChangePassword({ name }: { name: string }) {
   const work = async (fields: FormValues) => {
-    await writeRepeatable(etcd('auth/user/changepw', { name, password: passwordOf(fields) }))
+    await writeRepeatable(etcdOnce('auth/user/changepw', { name, password: passwordOf(fields) }))
     return 'Changed the password.'
   }
   return (
@@ -152,7 +152,7 @@ export function GrantPermission({ role }: { role: string }) {
   const work = async (fields: FormValues) => {
     const keys = toKeyRange({ key: parseEscaped(fields('key')), prefix: fields('prefix') !== '' })
     if (keys.key === '') throw new Error('Enter a key. For all keys, select “As a prefix”.')
-    await writeRepeatable(etcd('auth/role/grant', { name: role, perm: { permType: fields('access'), ...keys } }))
+    await writeRepeatable(etcdOnce('auth/role/grant', { name: role, perm: { permType: fields('access'), ...keys } }))
     return 'Granted the permission.'
   }
   return (

@@ -1,7 +1,7 @@
 /** Sends administrative writes, and finds out what became of one whose response was lost. */
 import { errorTable } from '../../../../base/errors.ts'
 import { describeError } from '../formats/errors.ts'
-import { etcd } from './etcd.ts'
+import { etcdOnce } from './etcd.ts'
 import { isOutcomeUnknown } from './outcome.ts'
 
 /** The writes that were sent without a response, and whose effect has not been seen. */
@@ -17,11 +17,11 @@ export async function writeAndConfirm(path: string, request: object, isDone: () 
   const wasDone = await isDone()
   if (wasDone && unanswered.delete(id)) return
   try {
-    await etcd(path, request)
+    await etcdOnce(path, request)
   } catch (cause) {
     if (wasDone) throw cause
     if (mayHaveTakenEffect(cause)) unanswered.add(id)
-    // Browsers resend a request whose connection broke, so even a rejection can be the result of the write's own effect.
+    // A member of 0.8 serves a request that the browser resends, so even a rejection can result from the write's own effect.
     // If this read fails too, the write's error is the one to show.
     if (!(await isDone().catch(() => false))) throw explainFailure(cause)
   }

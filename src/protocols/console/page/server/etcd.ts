@@ -43,6 +43,11 @@ export function etcd<T>(path: string, request?: object, signal?: AbortSignal): P
   return call(routes.gateway + path, request, signal)
 }
 
+/** For a write that the browser must not resend, because that could undo another client's later write. */
+export function etcdOnce<T>(path: string, request: object): Promise<T> {
+  return callOnce(routes.gateway + path, request)
+}
+
 export function decodeBase64(field: Base64 | undefined): Bytes {
   return atob(field ?? '')
 }
@@ -101,7 +106,7 @@ export async function* readPages(selection: Selection, revision: number | undefi
 
 /** Resolves to false if the comparison fails. */
 async function txn(request: object): Promise<boolean> {
-  return (await callOnce<{ succeeded?: boolean }>(`${routes.gateway}kv/txn`, request)).succeeded === true
+  return (await etcdOnce<{ succeeded?: boolean }>('kv/txn', request)).succeeded === true
 }
 
 /** Writes the pair if the key's mod revision is `modRevision` (0 for a missing key). */
