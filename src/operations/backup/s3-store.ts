@@ -79,7 +79,7 @@ export class S3Store implements SnapshotStore {
         region: async () => defined(routes.current.region, 'both routes have a region'),
       }),
       ...(endpoint !== '' && { endpoint, ...compatibleChecksumOptions(environment) }),
-      followRegionRedirects: endpoint === '',
+      followRegionRedirects: target.followsRedirects,
       // Like every parameter of the endpoint rules, this may be a provider. One of the SDK's two declarations omits that.
       forcePathStyle: (async () => routes.current.isPathStyle) as unknown as boolean,
       requestHandler: new S3Connections(environment),

@@ -22,6 +22,8 @@ export interface S3Target {
   readonly route: Route
   /** To try if the service rejects `route`. */
   readonly alternative?: Route
+  /** Whether a redirect may change the region. */
+  readonly followsRedirects: boolean
 }
 
 export interface Profile {
@@ -33,6 +35,8 @@ export interface Profile {
 /** Request signing needs a region, and most services other than AWS expect this one or accept any. */
 const defaultRegion = 'us-east-1'
 const awsHost = /\.amazonaws\.com(\.cn)?$/
+/** The SDK rejects any other region, such as one in quotes, before it sends a request. */
+const signableRegion = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i
 const awsRegion = /^[a-z]{2}(-[a-z]+)+-\d+$/
 
 /** Reads the selected profile as the SDK does. A missing file or profile has no settings. */
@@ -66,10 +70,10 @@ export function chooseTarget(flags: StoreFlags, environment: NodeJS.ProcessEnv, 
   const region = givenRegion || profile.region || undefined
   // The SDK finds a profile's endpoint by itself, which suffices for one of AWS's own, such as a VPC endpoint.
   if (endpoint === '' || (!given && awsHost.test(new URL(endpoint).hostname)))
-    return { endpoint: '', route: { region, isPathStyle: style === 'path' } }
+    return { endpoint: '', route: { region, isPathStyle: style === 'path' }, followsRedirects: true }
 
   const route = { region: region ?? defaultRegion, isPathStyle: style !== 'virtual' }
-  const target = { endpoint, route }
+  const target = { endpoint, route, followsRedirects: !given }
   if (!given) {
     if (style !== 'auto') return target
     const virtual = { ...route, isPathStyle: false }
@@ -77,6 +81,7 @@ export function chooseTarget(flags: StoreFlags, environment: NodeJS.ProcessEnv, 
   }
   if (givenRegion || route.region === defaultRegion) return target
   const withDefault = { ...route, region: defaultRegion }
+  if (!signableRegion.test(route.region)) return { ...target, route: withDefault }
   const describesAws = !environment['AWS_PROFILE'] && !profile.endpoint && awsRegion.test(route.region)
   return describesAws ? { ...target, route: withDefault, alternative: route } : { ...target, alternative: withDefault }
 }
