@@ -97,7 +97,8 @@ export class OutageDetector {
   #describe(lacksQuorum: boolean): Error {
     if (this.#dialError !== undefined) return explainUnavailable(this.#dialError)
     const endpoints = this.#balancer.endpoints.toSorted().join(', ')
-    return unavailable(`no member at ${endpoints} ${lacksQuorum ? 'reaches a quorum' : 'responds'}`)
+    // If the member in use is frozen, others may still respond.
+    return unavailable(`no member at ${endpoints} ${lacksQuorum ? 'reaches a quorum' : 'responds with a quorum'}`)
   }
 }
 

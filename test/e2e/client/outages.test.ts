@@ -58,7 +58,7 @@ const outages: readonly {
   {
     name: 'all members are frozen',
     members: 2,
-    cause: /no member at .* responds|cannot connect/,
+    cause: /no member at .* responds with a quorum|cannot connect/,
     begin: (server) => [0, 1].map((index) => server.freeze(index)),
     end: (server) => server.heal(),
   },
