@@ -45,6 +45,7 @@ const datascale = command({
   description: `Writes 1 KiB key-value pairs and reports how much the memory of the first endpoint's member grew: 10,000 pairs (s),
 100,000 (m), 1,000,000 (l), 3,000,000 (xl). The keys are deleted afterwards.`,
   flags: checkFlags('/etcdctl-check-datascale/'),
+  ignoresEtcdctlJson: true,
   async run({ session, flags }) {
     const load = datascaleLoads[parseLoad(flags.load)]
     const { prefix } = flags
@@ -140,6 +141,7 @@ const perf = command({
 200 (m), 8,000 from 500 (l), 15,000 from 1,000 (xl). The check passes with more than 90 % of that throughput, no put slower
 than 500 ms, and a standard deviation of at most 100 ms. The keys are deleted afterwards.`,
   flags: { ...checkFlags('/etcdctl-check-perf/'), duration: duration('duration of the load', 60_000) },
+  ignoresEtcdctlJson: true,
   async run({ session, flags }) {
     const load = perfLoads[parseLoad(flags.load)]
     const { prefix } = flags

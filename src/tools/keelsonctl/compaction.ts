@@ -15,6 +15,7 @@ export const compaction = command({
   summary: 'Discards the history before a revision',
   examples: ['compaction 42'],
   flags: { physical: bool('wait until the contacted member has deleted the compacted revisions') },
+  ignoresEtcdctlJson: true,
   async run({ session, flags, args }) {
     const given = singleArgument(args, 'compaction command needs 1 argument')
     const revision = readRevision(given)

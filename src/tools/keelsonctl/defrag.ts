@@ -33,6 +33,7 @@ error stops the command. The members' advertised client URLs must be reachable f
     rolling: bool('defragment all members one at a time while the others are healthy, the leader last'),
   },
   timeoutCause: 'the defragmentation needs a longer --command-timeout, or the cluster has no quorum',
+  ignoresEtcdctlJson: true,
   async run({ session, flags }) {
     const client = await session.client()
     const outcomes: Outcome[] = []

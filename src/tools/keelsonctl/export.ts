@@ -30,8 +30,6 @@ A key that has a lease is marked with leased: true. The import command and the w
     if (args.length > 1 || flags.all !== (prefix === ''))
       throw badArguments('export needs either one prefix that is not empty, or --all')
     const format = parseFlagChoice('format', flags.format, { json: 'json', yaml: 'yaml' } as const)
-    if (format !== 'json' && session.format === 'json' && session.isTyped('write-out'))
-      throw badArguments(`--format=${format} contradicts -w json: omit one of them`)
     const revision = checkFlagRange('rev', flags.rev, 0, Number.MAX_SAFE_INTEGER)
     const pairs = await collectPages(readPages(session, parseKeyArgument(prefix), revision))
     // Loaded here, so that other commands do not load the YAML library.

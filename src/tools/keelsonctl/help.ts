@@ -25,6 +25,7 @@ export const version = command({
   name: 'version',
   usage: 'version',
   summary: 'Shows the release of this program',
+  ignoresEtcdctlJson: true,
   async run({ program, session }) {
     const api = serverVersion.split('.').slice(0, 2).join('.')
     // Scripts read etcdctl's version to choose their commands.

@@ -36,6 +36,7 @@ Each revision becomes one transaction in the destination. Prints the number of m
 Keys that exist only in the destination are kept. Leases and revision numbers are not mirrored.`,
   flags: mirrorFlags,
   timeoutCause: 'the source or the destination has no quorum, or is overloaded',
+  ignoresEtcdctlJson: true,
   async run({ session, flags, args }) {
     const destination = singleArgument(args, 'make-mirror takes one destination argument')
     if (flags['no-dest-prefix'] && flags['dest-prefix'] !== '') {

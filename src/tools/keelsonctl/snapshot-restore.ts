@@ -75,6 +75,7 @@ ${storeHelp}`,
     'storage-engine': engine,
     'initial-memory-map-size': integer('Ignored; accepted for compatibility with etcdutl'),
   },
+  ignoresEtcdctlJson: true,
   async run({ args, flags, session, given }) {
     const path = singleArgument(args, 'snapshot restore requires exactly one argument')
     const bumpRevision = flags['bump-revision']

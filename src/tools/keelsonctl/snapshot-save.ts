@@ -75,6 +75,7 @@ the snapshots from before a reinstallation or a restore:
     ),
   },
   timeoutCause: 'the transfer is slow, or the member has no quorum',
+  ignoresEtcdctlJson: true,
   async run({ session, args, flags, given }) {
     const pattern = singleArgument(args, 'snapshot save expects one argument <filename>')
     // Imported lazily, because no other command needs these modules.

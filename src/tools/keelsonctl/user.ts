@@ -59,8 +59,14 @@ const get = command({
     const { roles } = response
     if (flags.detail && session.format === 'json') {
       const permissions = []
-      for (const role of roles)
-        permissions.push({ role, perm: (await client.call(methods.roleGet, { role })).perm.map(permissionJson) })
+      for (const role of roles) {
+        const { perm } = await client.call(methods.roleGet, { role }).catch((error: unknown) => {
+          // The root role can be granted without having been added.
+          if (!hasReason(error, 'RoleNotFound')) throw error
+          return { perm: [] }
+        })
+        permissions.push({ role, perm: perm.map(permissionJson) })
+      }
       return session.print(messageReport(methods.userGet, response, [], { roles, permissions }))
     }
     if (!flags.detail || session.format !== 'simple') {

@@ -188,10 +188,27 @@ test('with -w json, a command prints a result, and nothing but JSON on stdout', 
   }
 })
 
-test('export rejects -w json together with another file format, unless only the environment asks for JSON', async () => {
+test('the --format of export wins over a -w json that an alias or the environment adds', async () => {
   const words = ['export', '/a/', '--format=yaml']
-  assert.match((await run([...words, '-w', 'json'])).stderr, /--format=yaml contradicts -w json/)
+  assert.deepEqual(await run([...words, '-w', 'json']), await run(words))
   assert.equal((await run(words, '', { KEELSONCTL_WRITE_OUT: 'json' })).stdout, (await run(words)).stdout)
+})
+
+test('user get --detail lists the root role of a user although nobody has added that role', async () => {
+  await using own = await startCluster({ members: 1 })
+  const env = { KEELSONCTL_ENDPOINTS: own.member(0).endpoint }
+  await run(['user', 'add', 'root:secret'], '', env)
+  await run(['user', 'grant-role', 'root', 'root'], '', env)
+  const { stdout, stderr } = await run(['user', 'get', 'root', '--detail', '-w', 'json'], '', env)
+  assert.match(stdout, /"permissions":\[{"role":"root","perm":\[\]}\]/, stderr)
+})
+
+test('ETCDCTL_WRITE_OUT=json keeps the text of a command for which etcdctl prints no JSON', async () => {
+  const variables = { ETCDCTL_WRITE_OUT: 'json' }
+  assert.deepEqual(await run(['version'], '', variables), await run(['version']))
+  assert.match((await run(['defrag'], '', variables)).stdout, /^Finished defragmenting/)
+  assert.match((await run(['version', '-w', 'json'], '', variables)).stdout, /^{/)
+  assert.match((await run(['get', 'k'], '', variables)).stdout, /^{/)
 })
 
 test('history suggests --prefix on stderr if no key has exactly that name', async () => {

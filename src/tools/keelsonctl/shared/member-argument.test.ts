@@ -27,3 +27,9 @@ const rejected = [
 ]
 for (const { name, given, message } of rejected)
   test(name, () => assert.throws(() => chooseMemberId(given, members), { code: 128, message }))
+
+test("a gRPC proxy's list resolves no name, and leaves an ID to the cluster", () => {
+  const proxies = [{ id: 0n, name: 'host' }]
+  for (const given of ['first', 'host']) assert.throws(() => chooseMemberId(given, proxies), /through a gRPC proxy/)
+  assert.equal(chooseMemberId('a1', proxies), 0xa1n)
+})

@@ -40,14 +40,23 @@ export function chooseMemberId(given: string, members: readonly NamedMember[]): 
   const id = readId(given)
   if (id !== undefined && members.some((member) => member.id === id)) return id
   // A member that has not started has the empty name, which an unset variable in a script must not select.
-  const named = members.filter(({ name }) => name === given && name !== '')
+  const named = members.filter((member) => member.name === given && given !== '' && !isProxy(member))
   if (named.length > 1) {
     const ids = named.map((member) => hexId(member.id)).join(', ')
     throw badArguments(`${named.length} members are named ${quote(given)}: give the ID of one of them (${ids})`)
   }
   const chosen = named[0]?.id ?? id
-  if (chosen === undefined) throw badArguments(`no member has the name or ID ${quote(given)}\n${memberListAdvice}`)
-  return chosen
+  if (chosen !== undefined) return chosen
+  if (members.every(isProxy))
+    throw badArguments(
+      `cannot look up the name ${quote(given)} through a gRPC proxy, which lists no members: give the member's ID, or a member in --endpoints`,
+    )
+  throw badArguments(`no member has the name or ID ${quote(given)}\n${memberListAdvice}`)
+}
+
+/** A gRPC proxy lists the proxies in place of the members, without IDs. */
+function isProxy({ id }: NamedMember): boolean {
+  return id === 0n
 }
 
 function readId(given: string): bigint | undefined {

@@ -74,7 +74,9 @@ export async function runProgram(
     const inherited: FlagSpecs = cluster?.fallback === false ? { ...connectionFlags, cluster } : connectionFlags
     const usesKubernetes =
       program.isKubectlPlugin === true || Object.keys(kubernetesFlags).some((name) => commandLine.given.has(name))
-    const parsed = applyEnvironmentFlags(commandLine, inherited, environment, usesKubernetes)
+    const keepsText = found.ignoresEtcdctlJson === true && environment['ETCDCTL_WRITE_OUT'] === 'json'
+    const variables = keepsText ? { ...environment, ETCDCTL_WRITE_OUT: '' } : environment
+    const parsed = applyEnvironmentFlags(commandLine, inherited, variables, usesKubernetes)
     // Safe, because both types are derived from the specs that parsed the values.
     const globals = parsed.values as unknown as GlobalValues
     debug = globals.debug

@@ -100,11 +100,6 @@ export class Session implements AsyncDisposable {
     return this.#flags.usesKubernetes
   }
 
-  /** True if the flag is on the command line, and not just in the environment. */
-  isTyped(flag: keyof GlobalValues): boolean {
-    return this.#flags.typed?.has(flag) === true
-  }
-
   /** The namespace that the flags for Kubernetes select. */
   namespace(): Promise<KubeNamespace> {
     this.#namespace ??= import('../kubernetes/namespace.ts').then(async ({ KubeNamespace }) => {
@@ -128,7 +123,7 @@ export class Session implements AsyncDisposable {
   /** The flags with which an advised command reaches the same cluster as the same user. It prompts for a password again. */
   connectionFlags(): string[] {
     const values = { ...this.globals, user: this.globals.user.replace(/:.*/s, '') }
-    return repeatedFlags.filter((name) => this.isTyped(name)).map((name) => `--${name}=${values[name]}`)
+    return repeatedFlags.filter((name) => this.#flags.typed?.has(name)).map((name) => `--${name}=${values[name]}`)
   }
 
   /** Undefined if the flags alone describe the cluster. */
