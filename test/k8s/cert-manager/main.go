@@ -25,8 +25,10 @@ import (
 	_ "github.com/cert-manager/cert-manager/pkg/issuer/ca"
 	_ "github.com/cert-manager/cert-manager/pkg/issuer/selfsigned"
 	"github.com/cert-manager/cert-manager/pkg/logs"
+	"github.com/cert-manager/cert-manager/pkg/webhook/admission"
 	"github.com/cert-manager/cert-manager/pkg/webhook/options"
 	runtimelog "sigs.k8s.io/controller-runtime/pkg/log"
+	runtimewebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
 // The libraries define --kubeconfig in the default set.
@@ -47,12 +49,18 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+// runWebhook serves cert-manager's handlers on loopback. cert-manager's own server always listens on all interfaces.
 func runWebhook(ctx context.Context) error {
 	config := must(options.NewWebhookConfiguration())
-	config.KubeConfig, config.SecurePort = *kubeconfig, int32(*port)
-	config.HealthzPort, config.MetricsListenAddress = 0, "0"
-	config.TLSConfig.Filesystem.CertFile, config.TLSConfig.Filesystem.KeyFile = *certFile, *keyFile
-	return must(webhook.NewCertManagerWebhookServer(logs.Log, *config)).Run(ctx)
+	config.KubeConfig = *kubeconfig
+	handlers := must(webhook.NewCertManagerWebhookServer(logs.Log, *config))
+	// The server joins the directory and each name, and both files have absolute paths.
+	server := runtimewebhook.NewServer(runtimewebhook.Options{
+		Host: "127.0.0.1", Port: *port, CertDir: "/", CertName: *certFile, KeyName: *keyFile,
+	})
+	server.Register("/mutate", admission.NewCustomMutationWebhook(handlers.MutationWebhook))
+	server.Register("/validate", admission.NewCustomValidationWebhook(handlers.ResourceScheme, handlers.ValidationWebhook))
+	return server.Start(ctx)
 }
 
 // startControllers uses the defaults of cert-manager's own program.
