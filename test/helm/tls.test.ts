@@ -99,3 +99,22 @@ test('values that are null do not stop the alert rules or the notes', { skip }, 
   const manifests = parseManifests(await template(defaults, { set, apiVersions: ['monitoring.coreos.com/v1'] }))
   assert.ok(manifests.some(({ kind }) => kind === 'PrometheusRule'))
 })
+
+for (const [set, isOptional] of [
+  ['tls.client.mode=auto', true],
+  ['tls.certManager.caKeeper=controller', true],
+  ['tls.certManager.caKeeper=certManager', false],
+] as const)
+  test(`with ${set}, the controller waits for the peers' Secret only if cert-manager creates the CA`, {
+    skip,
+  }, async () => {
+    const controller = (await render(set)).find(({ kind }) => kind === 'Deployment')
+    const volumes = at<{ name: string; secret?: { optional?: boolean } }[]>(
+      controller,
+      'spec',
+      'template',
+      'spec',
+      'volumes',
+    )
+    assert.equal(volumes.find(({ name }) => name === 'peer-tls')?.secret?.optional === true, isOptional)
+  })

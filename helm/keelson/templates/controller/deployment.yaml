@@ -148,6 +148,8 @@ spec:
         {{- end }}
         {{- if $peerFiles }}
         - name: peer-tls
-          {{- include "keelson.tlsVolume" (dict "root" . "side" "peer") | nindent 10 }}
+          {{- /* cert-manager cannot write this Secret before the controller has started and created a CA that it keeps. */}}
+          {{- $keepsCa := eq (get (include "keelson.caKeepers" . | fromJson) "peer") "controller" }}
+          {{- include "keelson.tlsVolume" (dict "root" . "side" "peer" "isOptional" $keepsCa) | nindent 10 }}
         {{- end }}
 {{- end }}

@@ -18,15 +18,18 @@ annotation changes with the rollout, so a finished rollout proves that every pod
 {{- with $all }}{{ toYaml . }}{{ end -}}
 {{- end }}
 
-{{/* The source of the volume with a side's tls.crt, tls.key and ca.crt. The pod needs keelson.annotationsWithTrust. */}}
+{{/*
+The source of the volume with a side's tls.crt, tls.key and ca.crt. The pod needs keelson.annotationsWithTrust.
+With `isOptional`, the pod starts before the Secret exists.
+*/}}
 {{- define "keelson.tlsVolume" -}}
 {{- if include "keelson.trustedCas" . -}}
 projected:
   sources:
-    - secret: { name: {{ include "keelson.tlsSecret" . }}, items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }] }
+    - secret: { name: {{ include "keelson.tlsSecret" . }}{{ if .isOptional }}, optional: true{{ end }}, items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }] }
     - downwardAPI: { items: [{ path: ca.crt, fieldRef: { fieldPath: "metadata.annotations['keelson/trusted-{{ .side }}-cas']" } }] }
 {{- else -}}
-secret: { secretName: {{ include "keelson.tlsSecret" . }} }
+secret: { secretName: {{ include "keelson.tlsSecret" . }}{{ if .isOptional }}, optional: true{{ end }} }
 {{- end -}}
 {{- end }}
 
