@@ -9,12 +9,13 @@ const goClient = (flags: string): string[] => [`bench -- go-client --only ${flag
 
 export const sectionGroups: Readonly<Record<string, Sections>> = {
   main: {
-    zones: goClient('steady,steady-5 --pairs 3'),
+    zones: [...goClient('steady --pairs 3 --scale 0.35'), ...goClient('steady-5 --pairs 3 --scale 0.3')],
     'small-cluster': goClient('everyday --pairs 3'),
     kubernetes: goClient('leases-3,api-server --pairs 3'),
     'object-sizes': goClient('objects --object-bytes 2000,7000,20000 --scale 0.25 --pairs 3'),
     pods: goClient('pods --object-bytes 30000 --scale 0.25 --pairs 3'),
     neighbor: goClient('neighbor-3 --pairs 3'),
+    unrelated: ['bench -- --only unrelated'],
     'whole-store': goClient('1gb --scale 0.35 --pairs 3'),
     starts: ['bench -- --only overheads:start,get,image-start,image-get --rounds 9'],
     overheads: ['bench -- --only overheads:start,login,get,scrape,connections,events --rounds 3'],
