@@ -1,7 +1,7 @@
 /** Waits for a cluster that the client may never have reached, without hiding settings that cannot work. */
 import { hasReason, RequestError } from '../base/errors.ts'
 import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
-import { realClock } from '../platform/io/clock.ts'
+import { nodeTimerMsMax, realClock } from '../platform/io/clock.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope, createReporter, outlastOutage } from './background.ts'
 import { isTransient } from './errors.ts'
@@ -22,9 +22,6 @@ export const waitRules: OptionRules<WaitOptions> = {
   signal: must.signal,
   onError: must.function,
 }
-
-/** Node's maximum timer delay. */
-const timerMsMax = 2 ** 31 - 1
 
 /**
  * Returns a function that reports an attempt that will be repeated. Wrong settings look like an outage, so without a
@@ -56,7 +53,7 @@ export async function waitUntilReady(transport: Transport, options: WaitOptions)
     const cause = explainUnavailable(lastError)
     scope.abort(new RequestError('DeadlineExceeded', { cause, detail: cause.message }))
   }
-  const timer = timeoutMs === 0 ? undefined : realClock.setTimer(Math.min(timeoutMs, timerMsMax), giveUp)
+  const timer = timeoutMs === 0 ? undefined : realClock.setTimer(Math.min(timeoutMs, nodeTimerMsMax), giveUp)
   try {
     await outlastOutage(signal, async () => {
       // Without retries in the transport, the error names the cause instead of the deadline.

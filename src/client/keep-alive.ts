@@ -13,7 +13,7 @@ import {
   type LeaseKeepAliveResponse,
   LeaseService,
 } from '../generated/etcdserverpb/lease.ts'
-import { realClock, sleep } from '../platform/io/clock.ts'
+import { nodeTimerMsMax, realClock, sleep } from '../platform/io/clock.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import { AbortScope, withDeadline } from './background.ts'
 import { callError, isTransient } from './errors.ts'
@@ -46,9 +46,6 @@ const keepAliveRules: OptionRules<KeepAliveOptions> = {
   requireLeader: must.boolean,
   ttlSeconds: must.integer,
 }
-
-/** Node's maximum timer delay, 24 days. Longer delays fire immediately, so a longer TTL is treated as this value. */
-const timerMsMax = 2 ** 31 - 1
 
 /**
  * A renewal without a response is sent again on a new stream, because a follower can wait longer than the TTL for a failed
@@ -84,8 +81,8 @@ export class KeepAlive implements AsyncDisposable {
     this.#id = id
     this.#options = checkOptions('leases.keepAlive', options, keepAliveRules)
     const ttlSeconds = options.ttlSeconds ?? grantedTtlSeconds
-    if (ttlSeconds === undefined) this.#limitFirstRenewal(Math.min(transport.callMsMax, timerMsMax))
-    else this.#resetWatchdog(Math.min(ttlSeconds * 1000, timerMsMax))
+    if (ttlSeconds === undefined) this.#limitFirstRenewal(Math.min(transport.callMsMax, nodeTimerMsMax))
+    else this.#resetWatchdog(Math.min(ttlSeconds * 1000, nodeTimerMsMax))
     this.lost = this.#lost.signal
     this.done = this.#run()
   }
@@ -122,7 +119,7 @@ export class KeepAlive implements AsyncDisposable {
           if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
           attempt = 0
           rejectedTokens = 0
-          const ttlMs = Math.min(renewal.ttlSeconds * 1000, timerMsMax)
+          const ttlMs = Math.min(renewal.ttlSeconds * 1000, nodeTimerMsMax)
           // The server may have reset the TTL as soon as the request was sent, so count the TTL from then. Counting
           // from the response could let a lock's holder continue after the next holder has started. Only the first
           // renewal of a lease whose TTL was unknown counts from the response.

@@ -25,7 +25,7 @@ export interface Clock {
 }
 
 /** About 24 days. Node fires a timer with a longer delay immediately. */
-const nodeTimerMsMax = 2 ** 31 - 1
+export const nodeTimerMsMax = 2 ** 31 - 1
 
 /** The system clock. Its timers keep the process alive, so their owner must cancel them on shutdown. */
 export const realClock: Clock = {
