@@ -285,6 +285,7 @@ export const stages = {
       'cert-manager',
       'consumers argocd helm4 kubeadm moto',
       'release',
+      'release 0.7.0',
       'release 0.6.0',
     ],
     packages: { ...controlPlane.packages, 'age-keygen': 'age', ipset: 'ipset', iptables: 'iptables' },
