@@ -97,7 +97,8 @@ export interface Fingerprint {
 }
 
 export async function fingerprintCluster(client: Client): Promise<Fingerprint> {
-  const { revision } = (await client.kv.get('any')).header
+  // A source that a promoted standby has superseded still serves this linearizable read.
+  const { revision } = (await client.kv.get('\0', { countOnly: true })).header
   const { hash, compactRevision } = await client.maintenance.hashKv(revision)
   const { ids } = await client.leases.list()
   const leases = await Promise.all(
