@@ -244,7 +244,7 @@ export const stages = {
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
     ],
-    tools: ['etcd', 'older-etcd'],
+    tools: ['etcd', 'older-etcd', 'release'],
     packages: {
       cc: 'build-essential',
       curl: 'curl',

@@ -12,6 +12,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { limitsAt, waitForLimits } from '../../support/quota-limits.ts'
+import { missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
@@ -21,13 +22,23 @@ const fast = ['--unsafe-no-fsync', '--bcrypt-cost=4']
 const save = (client: Client, path: string) =>
   pipeline(snapshotFileChunks(client.maintenance.snapshot()), createWriteStream(path))
 
-test('while a stopped member prevents the first quota, the status says so and keys are copied', async (t) => {
+const oldProgram = previousProgram()
+
+test('while a member that missed the upgrade prevents the first quota, the status says so and keys are copied', {
+  skip: oldProgram === undefined && missingRelease(previousRelease.version),
+}, async (t) => {
   await using source = await KeelsonProcess.start({ dataDir: testDirectory(t), args: fast })
   await using atSource = new Client({ endpoints: source.endpoint, ...timeouts })
-  await using replica = await startReplica([`http://${source.endpoint}`], { members: 3, args: fast })
+  // A replica of 0.8 stays below the protocol level of quotas until it has one.
+  await using replica = await startReplica([source.endpoint], { members: 3, args: fast, program: oldProgram })
+  await replica.member(2).stop()
+  for (const member of replica.members) member.program = undefined
+  for (const member of replica.members.slice(0, 2)) {
+    await member.stop()
+    await member.start()
+  }
   await using client = new Client({ endpoints: replica.member(0).endpoint, ...timeouts })
   const calls = replicaCalls(client)
-  await replica.member(2).stop()
   await atSource.quotas.set('a/', { keys: 1 })
   const status = await calls.waitFor('a warning', ({ warnings }) => warnings.length > 0)
   assert.match(describeStatus(status).join('\n'), /WARNING: the quotas of "a\/" are not copied, because a member/)
