@@ -90,6 +90,7 @@ describe('TLS handshake failure messages', () => {
     const adviceFor = (error: string) => rejectedConnectionFields({} as Socket, error)['advice']
     assert.equal(adviceFor('transport: certificate serial 2a revoked'), 'issue a new certificate')
     assert.match(adviceFor('remote error: tls: revoked certificate') ?? '', /^read the other side's log/)
+    assert.match(adviceFor('tls: "10.0.0.1" does not match any of DNSNames []') ?? '', /NAT, set --peer-skip-client/)
     assert.equal(adviceFor('EOF'), undefined)
   })
 })

@@ -69,7 +69,11 @@ const remedies: readonly (readonly [error: RegExp, advice: string])[] = [
   [/insecure algorithm/, 'reissue the certificate with SHA-256'],
   [/client certificate authentication failed/, 'use a certificate with one of the allowed names'],
   [/certificate serial \S+ revoked/, 'issue a new certificate'],
-  [/certificate is valid for|does not match any of DNSNames/, "add the peer's address to its certificate"],
+  [
+    /certificate is valid for|does not match any of DNSNames/,
+    "add the peer's address to its certificate; behind NAT, set --peer-skip-client-san-verification, " +
+      'or --client-skip-client-san-verification for a metrics URL',
+  ],
   [/http request/, 'use https:// in the client'],
   [/unsupported protocol|no shared cipher/, 'give both sides a common TLS version and cipher suite'],
 ]
