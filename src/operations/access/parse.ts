@@ -1,4 +1,4 @@
-/** Reads a declaration from YAML or JSON. docs/guides/security.md#access-by-endpoint describes the format. */
+/** Reads a declaration from YAML or JSON. docs/guides/access.md#fields-of-a-declaration describes the format. */
 import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { formatKey, unescapeKey } from '../../base/format-key.ts'

@@ -15,6 +15,9 @@
  * The verdict is reached while the change is applied, and so before any later write. One loss can be undone: lowering a
  * permission may take a revocation and a grant in adjacent entries (see `permission-grants.ts`). A stream therefore
  * continues if the same batch restores its permission before any key is written.
+ *
+ * A member that catches up by a snapshot sees only the result of several changes. A stream there continues if its access
+ * was taken away and fully restored in between, as by recreating a certificate's user.
  */
 import { RequestError } from '../../../base/errors.ts'
 import type { AccessChange } from '../../../resources/access-changes.ts'
