@@ -105,6 +105,7 @@ function hasUnknownFormat(error: unknown): boolean {
 export function otherClusterError(archive: Archive, owner: string, clusterId: string): OtherCluster {
   return new OtherCluster(
     `${archive.location} is the archive of cluster ${owner}, but --endpoints is cluster ${clusterId}: correct --to or ` +
-      `--endpoints. If this cluster replaces the other one, as after a restore, add --take-over ${owner}`,
+      '--endpoints. If this cluster has come back empty, restore it first: the archive may be the only copy of its data. ' +
+      `If this cluster replaces the other one, as after a restore, add --take-over ${owner} (the chart's backup.archive.takeOver)`,
   )
 }

@@ -20,7 +20,7 @@ const sicknesses = [
   { condition: 'cutOff', cause: 'link', finding: 'is cut off: it has no working link to a leader', advice: linkAdvice },
   { condition: 'isolated', cause: 'link', finding: 'is isolated: its links reach no quorum', advice: `start any members that are down, and ${linkAdvice}` },
   { condition: 'slow', cause: 'disk', finding: "is slow: its disk takes much longer to sync than its peers' disks", advice: diskAdvice },
-  { condition: 'slow', cause: 'link', finding: 'is slow: round trips on its peer links take much longer than before', advice: linkAdvice },
+  { condition: 'slow', cause: 'link', finding: 'is slow: round trips on its peer links take much longer than before', advice: `${linkAdvice}. If you have moved it to a longer route on purpose, restart it` },
   { condition: 'slow', cause: 'cpu', finding: 'is slow: it waits much longer for CPU time than its peers', advice: 'check its CPU limit, and the other workloads on its machine' },
 ] as const
 

@@ -62,8 +62,9 @@ export class AuditLog {
     const { output, clock, log, memberName, memberId } = options
     this.#options = options
     this.#afterTime = flatten(`Z"${members({ member: memberName, member_id: hexId(memberId) })}`)
+    const advice = 'move or delete rotated audit files, or repair the directory: the member retries every second'
     this.queue = new LineQueue(output, clock, {
-      onFailed: (error) => log.error('cannot write the audit log', { error, policy: options.onFailure }),
+      onFailed: (error) => log.error('cannot write the audit log', { error, policy: options.onFailure, advice }),
       onRecovered: () => log.info('writing the audit log again'),
       onEmpty: () => this.#reportDrops(),
     })

@@ -214,7 +214,7 @@ function describeBlocker(observed: ObservedState, mismatch: ClaimMismatch): stri
     if (growth !== undefined || claim.expansion?.state !== 'infeasible') return undefined
     const { size, message } = claim.expansion
     const cause = `the storage driver reports that as infeasible${message && ` (${message})`}`
-    return `${claim.name} cannot grow to ${size}: ${cause}. Set persistence.size to a smaller size above ${claim.capacity}`
+    return `${claim.name} cannot grow to ${size}: ${cause}. Set persistence.size to a smaller size above ${claim.capacity}, which needs the Kubernetes feature RecoverVolumeExpansionFailure (stable in 1.34)`
   }
   const need = `${claim.name} needs a new volume: ${replaceReason}`
   if (isFromDesiredTemplate(observed.set, claim))
