@@ -23,6 +23,18 @@ export const quotaSteps: Steps = {
     const { quotas } = await client.quotas.list({ prefix })
     assert.deepEqual(quotas[0]?.limits, { bytes: 1_000_001, keys: 3, writeBytesPerSecond: 2 ** 20 })
 
+    await tab.page.route('**/quota/set', async (route) => {
+      const response = await route.fetch()
+      await tab.page.route('**/quota/list', (later) => later.abort())
+      await route.fulfill({ response })
+    })
+    await tab.click('Change', row)
+    await tab.finish('Save', { Keys: '2' })
+    await tab.sees('The quota is set, but its usage could not be read')
+    await tab.page.unrouteAll()
+    await tab.page.reload()
+    await tab.sees('4 of 2', row)
+
     await tab.click('Remove', row)
     await tab.confirm('Remove', prefix)
     await row.waitFor({ state: 'detached' })

@@ -79,9 +79,13 @@ async function setQuota(prefix: Base64, limits: Limits): Promise<string> {
     areEqual((await findQuota(prefix))?.limits, limits),
   )
   // The quota is set, so a failure of this read must not be reported as a failure of the write.
-  const quota = await findQuota(prefix).catch(() => undefined)
-  if (quota === undefined || usedShare(quota) <= 1) return 'The quota is set.'
-  return 'The quota is set, but the prefix already exceeds it. Writes that add to it will be rejected.'
+  return findQuota(prefix).then(
+    (quota) =>
+      quota === undefined || usedShare(quota) <= 1
+        ? 'The quota is set.'
+        : 'The quota is set, but the prefix already exceeds it. Writes that add to it will be rejected.',
+    () => 'The quota is set, but its usage could not be read. Reload the page to see whether the prefix exceeds it.',
+  )
 }
 
 export function NewQuota() {
