@@ -56,7 +56,7 @@ for (const writer of [1n, 2n]) {
   test(`both followers receive an offer in place of the commit notice for a write at member ${writer}`, () => {
     const group = groupOf(3).propose(writer, 'v')
     assert.deepEqual(sentByLeader(group), ['MsgApp 2', 'MsgApp 3', 'MsgFastOffer 2', 'MsgFastOffer 3'])
-    assert.deepEqual(group.member(3n).node.earlyCommitStatus(), { inUse: true, commits: 1, directReads: 0 })
+    assert.deepEqual(group.member(3n).node.earlyCommitStatus(), { commits: 1, directReads: 0 })
     assert.equal(group.status(3n).counters.commits, 0)
   })
 }

@@ -285,9 +285,8 @@ export class RawNode {
   }
 
   earlyCommitStatus(): EarlyCommitStatus {
-    const { settings, config, offerReceiver, directReads } = this.core
-    const inUse = settings.earlyCommit && config.electorate.length > 1
-    return { inUse, commits: offerReceiver.commits, directReads: directReads.confirmed }
+    const { offerReceiver, directReads } = this.core
+    return { commits: offerReceiver.commits, directReads: directReads.confirmed }
   }
 
   fastStatus(): FastStatus {

@@ -139,8 +139,6 @@ export interface BasicStatus extends HardState, SoftState {
 }
 
 export interface EarlyCommitStatus {
-  /** True if early commit is enabled on this member, and the group has more than one voter. */
-  readonly inUse: boolean
   /** Entries that this member has committed as a follower, without waiting for the leader's commit index. */
   readonly commits: number
   /** Rounds of reads that this member has confirmed as a follower. */

@@ -37,7 +37,7 @@ function createPreviousNode(release: PreviousRelease, config: RaftConfig): TestN
     ])
   return {
     ...Object.fromEntries(methods),
-    earlyCommitStatus: (): EarlyCommitStatus => ({ inUse: false, commits: 0, directReads: 0 }),
+    earlyCommitStatus: (): EarlyCommitStatus => ({ commits: 0, directReads: 0 }),
     readIndex(context: string) {
       contexts.add(context)
       return node.readIndex(context)
