@@ -176,7 +176,7 @@ test('a deleted CA is replaced, and the new CA signs only after all members have
   assert.notEqual(world.serial(), first)
 })
 
-test('a lost CA of the clients is reported until it is restored or the renewal is requested, and a scheduled one is not', async () => {
+test('a lost CA of the clients is reported until it is restored or the renewal is requested', async () => {
   const world = new World()
   // Each check has a new keeper, as after a restart of the controller.
   const check = async (minutes = 1) => {
@@ -199,10 +199,24 @@ test('a lost CA of the clients is reported until it is restored or the renewal i
   assert.equal(await check(), 'AuthorityNotKept')
   world.annotate('k-client-tls', { 'keelson/renew': 'now' })
   assert.deepEqual([await check(), await check(10)], [undefined, undefined])
+})
 
-  const before = world.secrets.get('k-client-ca')
-  for (let step = 0; step < 20; step++) assert.equal(await check(20), undefined)
-  assert.notEqual(world.secrets.get('k-client-ca'), before)
+test('a scheduled CA of the clients is announced for a sixth of a certificate lifetime before it signs', async () => {
+  const world = new World()
+  const keeper = world.keeper({ client: ['k'] })
+  const check = async (minutes: number) => {
+    world.clock.advance(minutes * minuteMs)
+    await keeper.reconcile()
+    return keeper.condition?.reason
+  }
+  await check(0)
+  // The certificate that is issued here is due one minute after the CA.
+  assert.equal(await check(201), undefined)
+  const copy = world.pair('client')
+  const isCopyEnough = () => trusts(copy, world.pair('client'), world.clock.wallMs())
+  assert.deepEqual([await check(64), isCopyEnough()], ['AuthorityRotating', true])
+  assert.deepEqual([await check(17), isCopyEnough()], ['AuthorityRotating', true])
+  assert.deepEqual([await check(2), isCopyEnough()], [undefined, false])
 })
 
 test('an unreadable Secret is reported once and left unchanged', async () => {

@@ -16,7 +16,13 @@ import { issueKeyPair, type KeyPair } from '../../../platform/io/x509.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Condition, Notice } from '../model/actions.ts'
 import type { Kube, KubeSecret, KubeSecrets } from '../model/kube.ts'
-import { type CertificateLifetimes, hasLostAuthority, planRenewal, type StoredCertificates } from './renewal.ts'
+import {
+  type AuthorityChange,
+  type CertificateLifetimes,
+  findAuthorityChange,
+  planRenewal,
+  type StoredCertificates,
+} from './renewal.ts'
 
 /** Whether a certificate is presented to peers or to clients. */
 export type CertificateSide = 'peer' | 'client'
@@ -45,7 +51,7 @@ export class CertificateKeeper {
   #lastError = ''
   #failingSinceMs = 0
   /** Only clients may hold a copy of a CA. The members read theirs from the Secret. */
-  #hasLostClientCa = false
+  #clientCaChange: AuthorityChange | undefined
 
   constructor(options: CertificateKeeperOptions) {
     this.#options = options
@@ -58,17 +64,13 @@ export class CertificateKeeper {
     return this.#peerCredentials
   }
 
-  /** Undefined unless the clients' CA is lost, or the renewal has been failing for longer than a brief fault of the API server. */
+  /** Undefined unless the clients' CA is about to change, or the renewal has been failing for longer than a brief fault of the API server. */
   get condition(): Condition | undefined {
     const { clock, statefulSet } = this.#options
     if (this.#lastError !== '' && clock.monotonicMs() - this.#failingSinceMs >= pollIntervalMs)
       return { type: 'CertificatesSynced', status: 'False', reason: 'RenewalFailed', message: this.#lastError }
-    if (!this.#hasLostClientCa) return undefined
-    const { authority, pair } = secretNames(statefulSet, 'client')
-    const message =
-      `${authority} is not the CA that signed ${pair}, so clients that trust only that signer fail after the next renewal. ` +
-      `Restore the Secret ${authority}, or give them ca.crt from ${pair} and then run 'kubectl annotate secret ${pair} ${annotations.renew}=now'`
-    return { type: 'CertificatesSynced', status: 'False', reason: 'AuthorityNotKept', message }
+    if (this.#clientCaChange === undefined) return undefined
+    return { type: 'CertificatesSynced', status: 'False', ...describeChange(this.#clientCaChange, statefulSet) }
   }
 
   /**
@@ -100,7 +102,7 @@ export class CertificateKeeper {
     for (;;) {
       const [authority, pair] = [await kube.readSecret(names.authority), await kube.readSecret(names.pair)]
       const stored = readStoredCertificates(authority, pair)
-      const { toIssue, trusted } = this.#planRenewal(stored, hosts, names)
+      const { toIssue, trusted } = this.#planRenewal(stored, side, hosts)
       if (toIssue === 'authority') {
         const { cert, key } = await this.#issueCa(side, authority === undefined && pair === undefined)
         const content = { data: { 'tls.crt': cert, 'tls.key': key }, annotations: {} }
@@ -110,7 +112,7 @@ export class CertificateKeeper {
       }
       if (toIssue === undefined && trusted.pem === stored.trusted.pem) {
         if (side === 'peer' && stored.pair !== undefined) this.#peerCredentials = { ...stored.pair, ca: trusted.pem }
-        if (side === 'client') this.#hasLostClientCa = hasLostAuthority(stored, clock.wallMs())
+        if (side === 'client') this.#clientCaChange = findAuthorityChange(stored, clock.wallMs())
         return true
       }
       const next = toIssue === 'certificate' ? await this.#issueCertificate(side, hosts, stored.authority) : stored.pair
@@ -123,14 +125,11 @@ export class CertificateKeeper {
     }
   }
 
-  #planRenewal(
-    stored: StoredCertificates,
-    hosts: readonly string[],
-    names: { readonly authority: string; readonly pair: string },
-  ) {
-    const { clock, lifetimes } = this.#options
+  #planRenewal(stored: StoredCertificates, side: CertificateSide, hosts: readonly string[]) {
+    const { clock, lifetimes, statefulSet } = this.#options
+    const names = secretNames(statefulSet, side)
     try {
-      return planRenewal(stored, { ...lifetimes, nowMs: clock.wallMs(), hosts })
+      return planRenewal(stored, { ...lifetimes, nowMs: clock.wallMs(), hosts, isCaCopied: side === 'client' })
     } catch (cause) {
       const why = errorMessage(cause)
       const text = `the Secrets ${names.authority} and ${names.pair} cannot be used: ${why}. Delete a Secret to have it recreated`
@@ -172,6 +171,21 @@ export class CertificateKeeper {
     this.#options.kube.postEvent({ type: 'Warning', reason: 'CertificateFailed', message })
     this.#lastError = message
   }
+}
+
+function describeChange(change: AuthorityChange, statefulSet: string): Pick<Condition, 'reason' | 'message'> {
+  const { authority, pair } = secretNames(statefulSet, 'client')
+  const steps = `ca.crt from ${pair} and then run 'kubectl annotate secret ${pair} ${annotations.renew}=now'`
+  if (change === 'scheduled') {
+    const message =
+      `${authority} has a new CA, because the old one has reached two thirds of its lifetime. ` +
+      `Clients that trust only the old one fail after the next renewal. Give them ${steps}`
+    return { reason: 'AuthorityRotating', message }
+  }
+  const message =
+    `${authority} is not the CA that signed ${pair}, so clients that trust only that signer fail after the next renewal. ` +
+    `Restore the Secret ${authority}, or give them ${steps}`
+  return { reason: 'AuthorityNotKept', message }
 }
 
 export function secretNames(

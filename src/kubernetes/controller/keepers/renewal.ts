@@ -3,6 +3,7 @@
  *
  *   two thirds of the CA's lifetime           a new CA is created and trusted alongside the old one
  *   two thirds of a certificate's lifetime    a new certificate is issued by the newest CA
+ *   five sixths instead, for a new CA         clients that hold a copy of the old CA have time to get the new one
  *   the old CA expires                        it is no longer trusted; its key was discarded when it was replaced
  *
  * A new CA signs only after its certificate has had time to reach every member (`propagationMs`). A member that has not
@@ -42,9 +43,15 @@ export interface RenewalOptions extends CertificateLifetimes {
   readonly nowMs: number
   /** The host names and addresses that the certificate must cover. */
   readonly hosts: readonly string[]
+  /** True if programs may hold a copy of the CA, instead of reading it from the Secret. */
+  readonly isCaCopied: boolean
 }
 
 const maxPropagationMs = 5 * 60_000
+/** The share of its lifetime after which a certificate or a CA is renewed. */
+const renewalShare = 2 / 3
+/** Leaves a notice of at least a sixth of the certificate's lifetime, which is 15 days by default. */
+const delayedRenewalShare = 5 / 6
 
 /**
  * How long a new CA is trusted before it signs. The kubelet takes up to two minutes to update the files of a Secret.
@@ -71,29 +78,32 @@ export function planRenewal(
   const certificate = findUsableCertificate(stored.pair, known, nowMs)
   // Without a usable certificate the members cannot connect anyway, so do not wait for the CA to reach them.
   if (certificate === undefined) return { toIssue: 'certificate', trusted: next }
-  const due = stored.renewalRequested || isRenewalDue(certificate, nowMs) || !coversHosts(certificate, hosts)
+  const keepsCa = certificate.verify(authority.publicKey)
+  const share = options.isCaCopied && !keepsCa ? delayedRenewalShare : renewalShare
+  const due = stored.renewalRequested || isRenewalDue(certificate, nowMs, share) || !coversHosts(certificate, hosts)
   // A member that accepts the current certificate also accepts a new one from the same CA.
-  const isCaPropagated = certificate.verify(authority.publicKey) || nowMs - next.sinceMs >= propagationMs(options)
+  const isCaPropagated = keepsCa || nowMs - next.sinceMs >= propagationMs(options)
   return { toIssue: due && isCaPropagated ? 'certificate' : undefined, trusted: next }
 }
 
-/**
- * True if the next certificate will come from another CA than the current one, although neither the schedule nor the operator has
- * asked for that. A deleted or overwritten Secret has this effect, and shows it only at the renewal, weeks later.
- */
-export function hasLostAuthority(
+/** Why the next certificate will come from another CA: the old one is near its expiry, or its Secret was deleted or overwritten. */
+export type AuthorityChange = 'scheduled' | 'lost'
+
+/** Finds a change of the CA that the operator has not requested. Clients would notice it only at the renewal, weeks later. */
+export function findAuthorityChange(
   { authority, pair, trusted, renewalRequested }: StoredCertificates,
   nowMs: number,
-): boolean {
-  if (authority === undefined || pair === undefined || renewalRequested) return false
+): AuthorityChange | undefined {
+  if (authority === undefined || pair === undefined || renewalRequested) return undefined
   const certificate = new X509Certificate(pair.cert)
-  if (certificate.verify(new X509Certificate(authority.cert).publicKey)) return false
-  return certificatesIn(trusted.pem).some((each) => certificate.verify(each.publicKey) && !isRenewalDue(each, nowMs))
+  if (certificate.verify(new X509Certificate(authority.cert).publicKey)) return undefined
+  const signer = certificatesIn(trusted.pem).find((each) => certificate.verify(each.publicKey))
+  return signer && (isRenewalDue(signer, nowMs) ? 'scheduled' : 'lost')
 }
 
-export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
+export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number, share = renewalShare): boolean {
   const [from, to] = [Date.parse(validFrom), Date.parse(validTo)]
-  return nowMs >= from + ((to - from) * 2) / 3
+  return nowMs >= from + (to - from) * share
 }
 
 /** Returns the certificate if it is unexpired, matches its key and was issued by a trusted CA. */
