@@ -12,3 +12,7 @@ export function explainRemoteError(error: unknown): string {
   const remedy = ': set --follow-user and --follow-password to a user of the other cluster who has the root role'
   return errorMessage(error) + (isAccessDenied(error) ? remedy : '')
 }
+
+/** Why the leader could not raise the cluster's protocol level, and the remedy. */
+export const levelNotRaised =
+  'a member of this cluster has not responded since the upgrade, or a downgrade is enabled: start or remove that member, or end the downgrade'

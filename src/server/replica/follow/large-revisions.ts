@@ -11,7 +11,7 @@ import { HistoryMismatch } from '../../../operations/follower/errors.ts'
 import type { Revision } from '../../../operations/follower/revision-stream.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { ReplicaError } from '../errors.ts'
+import { levelNotRaised, ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 
 const MiB = 1024 * 1024
@@ -60,7 +60,7 @@ export class LargeRevisions {
         `revision ${revision} has more than ${Math.floor(bytesMax / MiB)} MiB of keys and values that the copy lacks`,
       )
     }
-    const reason = `revision ${revision} is larger than ${entryBytesMax / MiB} MiB, and a member of this cluster has not responded since the upgrade: start or remove that member`
+    const reason = `revision ${revision} is larger than ${entryBytesMax / MiB} MiB, and ${levelNotRaised}`
     await this.#waitUntil(() => maintenance.raiseProtocolLevel(ProtocolLevel.LargeRevisions), reason, signal)
     return description
   }
