@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { transformSync } from 'esbuild'
 
 export interface Patch {
   /** Relative to the project root. */
@@ -20,7 +21,7 @@ export function patch(file: string, find: string, put: string): Patch {
 
 /**
  * Returns the patched sources, by path.
- * @throws Error if a patch does not match exactly once
+ * @throws Error if a patch does not match exactly once, or causes a syntax error
  */
 export function patchedSources(patches: readonly Patch[]): Map<string, string> {
   const sources = new Map<string, string>()
@@ -34,5 +35,6 @@ export function patchedSources(patches: readonly Patch[]): Map<string, string> {
     }
     sources.set(path, parts.join(put))
   }
+  for (const [sourcefile, source] of sources) transformSync(source, { loader: 'ts', sourcefile })
   return sources
 }

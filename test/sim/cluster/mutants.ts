@@ -190,7 +190,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
     ),
   ],
   'cancel-ignored': [
-    patch('protocols/api/services/watch.ts', 'this.#watches.cancel(', 'if (!BROKEN) this.#watches.cancel('),
+    patch('protocols/api/services/watch.ts', 'this.#watches.cancel(', 'BROKEN || this.#watches.cancel('),
   ],
   'watch-without-previous-state': [
     patch('protocols/api/services/watch.ts', '          prevKv,', 'prevKv: prevKv && !BROKEN,'),

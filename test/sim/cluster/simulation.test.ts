@@ -128,6 +128,10 @@ test('a reservation that is never released is detected at the end of the run', a
 test('every mutant patch still applies to the sources', () => {
   assert.ok(patchedSources(patchesOf(Object.keys(mutants))).size > 0)
   assert.throws(
+    () => patchedSources([{ file: 'src/base/assert.ts', find: 'export class ', put: 'if ' }]),
+    /Transform failed/,
+  )
+  assert.throws(
     () => patchedSources([{ file: 'src/consensus/raft/log.ts', find: 'no such line', put: '' }]),
     /has 0 places/,
   )
