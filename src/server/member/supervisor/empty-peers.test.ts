@@ -6,14 +6,21 @@ import { mock, test } from 'node:test'
 import { startHosts, until } from '../../../../test/support/host-cluster.ts'
 import { assertExits, mount, raftPosition, startUnmounted } from '../../../../test/support/late-mounts.ts'
 import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
-import { realClock } from '../../../platform/io/clock.ts'
+import { type Clock, realClock } from '../../../platform/io/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { queryTimeoutMs } from '../peers/queries.ts'
 import { DirectoryCheck } from './directory-check.ts'
 import { EmptyPeers } from './empty-peers.ts'
 
 mock.method(DirectoryCheck.prototype, 'claimTo', () => undefined)
 
 const waits = 'does not vote until a majority'
+
+/** On a slow machine, the peers would miss the query's timeout, and the member would start without a comparison. */
+const patientClock: Clock = {
+  ...realClock,
+  setTimer: (ms, run) => realClock.setTimer(ms === queryTimeoutMs ? 60_000 : ms, run),
+}
 
 test('members that have never held a key exit, and the member with the data waits for their volumes', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
@@ -22,7 +29,7 @@ test('members that have never held a key exit, and the member with the data wait
   await c.stop()
   await a.put('later')
   await startUnmounted(a, b)
-  await c.spawn()
+  await c.spawn({ clock: patientClock })
   const before = raftPosition(c)
   await c.becomes('abstaining')
   for (const member of [a, b]) {
