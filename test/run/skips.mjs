@@ -10,6 +10,7 @@ const allowedSkips = [
   ['src/protocols/rpc/dead-connections.test.ts', 'only Node.js 20'],
   // Every newer Node.js runs these tests.
   ['test/buffers/', 'Node.js 20 frees no Buffer'],
+  ['src/server/app/runtime-profile.test.ts', 'Node.js 20 frees no Buffer'],
   // The nightly stage `node` also runs this file on releases that the image does not use.
   ['test/e2e/process/code-caches.test.ts', 'before Node.js 24'],
   // Containers often have IPv6 disabled.
