@@ -61,9 +61,11 @@ test('early commit is the default, the fast path opens with five voters, and one
   await waitForCommit('keelson_early_commits_total')
   await release.upgrade('extraFlags.enable-fast-path=false')
   await release.rolledOut()
+  // During the rollout, a restarted member still accepts the offers of a leader with the old flags.
+  const earlyCommits = await total('keelson_early_commits_total')
   await writeAtEachMember()
-  for (const metric of ['keelson_fast_open', 'keelson_fast_commits_total', 'keelson_early_commits_total'])
-    assert.equal(await total(metric), 0, metric)
+  assert.equal(await total('keelson_early_commits_total'), earlyCommits)
+  for (const metric of ['keelson_fast_open', 'keelson_fast_commits_total']) assert.equal(await total(metric), 0, metric)
   await using client = new Client({ endpoints: [await release.endpoint()] })
   const { kvs } = await client.kv.get('written/', { prefix: true })
   assert.deepEqual(
