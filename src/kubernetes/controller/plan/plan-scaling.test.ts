@@ -140,6 +140,13 @@ testPlans([
     held: /pod 3 has not joined yet/,
   },
   {
+    name: 'no member is removed while the new pods set aside the data of former members',
+    slots: 'LVVOOO',
+    ...moving(500_000),
+    want: 'nothing',
+    held: /pod 3 has not joined yet/,
+  },
+  {
     name: 'the new pods join while the old members still vote',
     slots: 'LVVw..',
     ...moving(500_000),

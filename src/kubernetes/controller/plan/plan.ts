@@ -189,6 +189,8 @@ function isReplaceableUnreachable({ observed }: PlanContext, { seen: { pod, clai
 }
 
 const replacingStates: ReadonlySet<PodState> = new Set(['vacant', 'joining', 'catchingUp'])
+/** A pod in one of these states becomes ready for the controller's next step by itself. */
+const incomingStates: ReadonlySet<PodState> = new Set(['pending', 'outcast', 'joining'])
 
 /** Adds missing voters before removing surplus ones, as long as the surplus pods have enough grace period left. */
 function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
@@ -205,7 +207,7 @@ function replaceBeforeShrinking(context: PlanContext): Decision | undefined {
   // Wait for a learner that is catching up. But if the quorum guard blocks the addition or promotion, do not let that
   // delay the removals.
   if (decision !== undefined && decision.held?.reason !== 'quorum') return decision
-  const incoming = context.pods.find(({ wanted, state }) => wanted && (state === 'pending' || state === 'joining'))
+  const incoming = context.pods.find(({ wanted, state }) => wanted && incomingStates.has(state))
   if (incoming === undefined || context.voters.voters.length > wanted) return undefined
   const text = `${wanted} voters are desired, and pod ${incoming.ordinal} has not joined yet to replace a surplus voter`
   return { held: { reason: 'catchUp', slot: incoming.ordinal, text } }
