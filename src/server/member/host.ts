@@ -259,6 +259,10 @@ export class Host implements MemberPort {
     return this.#latest?.hasLeader() ?? false
   }
 
+  leaderlessMs(): number {
+    return this.#latest?.leaderlessMs() ?? Number.POSITIVE_INFINITY
+  }
+
   checkQuota(costBytes: number): Promise<never> | undefined {
     return this.#member?.checkQuota(costBytes)
   }

@@ -6,7 +6,7 @@ import * as grpc from '@grpc/grpc-js'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import type { LeaseKeepAliveResponse } from '../../../src/generated/etcdserverpb/lease.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
-import { methods, StreamReader } from '../../support/client.ts'
+import { methods, StreamReader, type TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 
@@ -19,6 +19,35 @@ function failure(code: grpc.status, text: string) {
   }
 }
 
+function watch(client: TestClient, hasleader: string) {
+  const metadata = new grpc.Metadata()
+  metadata.set('hasleader', hasleader)
+  const { path, request, response } = methods.watch
+  const stream = client.grpc.makeBidiStreamRequest(
+    path,
+    (message: Parameters<typeof request.encode>[0]) => request.encode(message),
+    (bytes: Buffer): WatchResponse => response.decode(bytes),
+    metadata,
+  )
+  stream.write({ requestUnion: { case: 'createRequest', value: { key: 'k' } } })
+  return new StreamReader<WatchResponse>(stream)
+}
+
+test('a watch that requires a leader can be opened during an election', async () => {
+  await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
+  const [survivor, other] = await cluster.followers()
+  const leader = await cluster.leader()
+  await other.kill()
+  await leader.kill()
+  await eventually('nobody leads', async () => (await survivor.status()).leader === 0n || undefined)
+  const events = watch(survivor.client, 'true')
+  assert.equal((await events.next()).created, true)
+
+  await cluster.startAll()
+  await eventually('somebody leads', async () => survivor.client.put('k', 'v'))
+  assert.equal((await events.next()).events[0].kv.value.toString(), 'v')
+})
+
 test('without a leader, requests that need one fail immediately with hasleader and time out otherwise', async () => {
   await using cluster = await startCluster({ args: ['--election-timeout=500'] })
   const [survivor, other] = await cluster.followers()
@@ -28,21 +57,7 @@ test('without a leader, requests that need one fail immediately with hasleader a
   await client.put('k', 'v')
   await client.call(methods.leaseGrant, { id: 7n, ttl: 600 })
 
-  const metadata = new grpc.Metadata()
-  metadata.set('hasleader', 'true')
-  const create = { requestUnion: { case: 'createRequest' as const, value: { key: 'k' } } }
-  const watch = (given: grpc.Metadata) => {
-    const { path, request, response } = methods.watch
-    const stream = client.grpc.makeBidiStreamRequest(
-      path,
-      (message: Parameters<typeof request.encode>[0]) => request.encode(message),
-      (bytes: Buffer): WatchResponse => response.decode(bytes),
-      given,
-    )
-    stream.write(create)
-    return new StreamReader<WatchResponse>(stream)
-  }
-  const [patient, impatient] = [watch(new grpc.Metadata()), watch(metadata)]
+  const [patient, impatient] = [watch(client, 'false'), watch(client, 'true')]
   for (const answers of [patient, impatient]) assert.equal((await answers.next()).created, true)
   const keepAlive = client.stream(methods.leaseKeepAlive)
   const renewals = new StreamReader<LeaseKeepAliveResponse>(keepAlive)
@@ -89,6 +104,7 @@ test('without a leader, requests that need one fail immediately with hasleader a
       client.call(methods.memberUpdate, { id: survivor.id, peerUrls: [survivor.peerUrl] }),
     ].map((call) => assert.rejects(call, failure(grpc.status.DEADLINE_EXCEEDED, 'context deadline exceeded'))),
   ])
+  await assert.rejects(watch(client, 'true').next(), noLeader)
 
   await cluster.startAll()
   await eventually('somebody leads', async () => client.put('k', 'again'))

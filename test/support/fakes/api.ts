@@ -69,6 +69,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     },
     isReadOnly: () => false,
     hasLeader: () => true,
+    leaderlessMs: () => Number.POSITIVE_INFINITY,
     checkQuota: () => undefined,
     checkAlarms: () => undefined,
     propose: (request, _call, done) => {

@@ -3,6 +3,7 @@ import test from 'node:test'
 import { FakeCall, FakeStream, FakeTimers, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { KvService, RangeRequest } from '../../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../../generated/etcdserverpb/watch.ts'
 import { QuotasService } from '../../../generated/keelson/quota.ts'
@@ -154,6 +155,25 @@ test('a stream that requires a leader is closed after four consecutive election 
   assert.equal(asking.failure?.message, 'etcdserver: no leader')
   assert.equal(other.ended, false)
   assert.equal(timers.waiting, 0, 'nobody looks for a leader when nobody asked')
+})
+
+test('a long-lived stream that requires a leader is accepted during an election, and closed if nobody wins', () => {
+  const open = (method: MethodDefinition, backend: Overrides) => {
+    const { admission, timers } = gate({ ...noLeader, leaderlessMs: () => 2_999, ...backend })
+    const stream = new FakeStream({ hasleader: 'true' })
+    return { reason: reasonOf(admission.stream(method, stream)), stream, timers }
+  }
+  for (const method of [watch, LeaseService.methods.leaseKeepAlive]) {
+    const { reason, stream, timers } = open(method, {})
+    assert.equal(reason, undefined)
+    timers.pass(4_000)
+    assert.equal(stream.failure?.message, 'etcdserver: no leader')
+  }
+  assert.equal(open(watch, { leaderlessMs: () => 3_000 }).reason, 'NoLeader')
+  assert.equal(open(snapshot, {}).reason, 'NoLeader')
+  assert.equal(open(watch, { outage: { reason: 'CutOff', hasServingPeer: true, stage: 'brief' } }).reason, 'NoLeader')
+  const { admission } = gate({ ...noLeader, leaderlessMs: () => 0 })
+  assert.equal(reasonOf(admission.unary(put, undefined, new FakeCall({ hasleader: 'true' }))), 'NoLeader')
 })
 
 test('a closed stream is no longer tracked', () => {

@@ -3,7 +3,7 @@
  * 1. The cluster version is v3.
  * 2. A learner serves only a few methods.
  * 3. The client API version is valid UTF-8.
- * 4. There is a leader, if the call requires one.
+ * 4. There is a leader, if the call requires one. Unlike etcd, a member accepts a long-lived stream during an election.
  *
  * Before step 3, a member that is stalled or cut off may send the call to another member (`outage.ts`).
  *
@@ -136,7 +136,18 @@ export class CallAdmission implements CallInterceptor {
       this.#lastValidApiVersion = version
     }
     this.#observer.onClientRequest(type, version === undefined || version === '' ? 'unknown' : version)
-    return requiresLeader(call) && !followsLeader(this.#backend, path) ? new RequestError('NoLeader') : undefined
+    if (!requiresLeader(call) || followsLeader(this.#backend, path)) return undefined
+    return type === 'stream' && this.#outlastsElection(path) ? undefined : new RequestError('NoLeader')
+  }
+
+  /**
+   * The clients of a leader that stops reconnect while its successor is elected, and `NoLeader` would end their watches and
+   * sessions for good. Their streams are accepted for as long as an open one would be kept.
+   */
+  #outlastsElection(path: string): boolean {
+    const { outage, limits } = this.#backend
+    if (outage !== undefined || rpcTable.get(path)?.isFinite) return false
+    return this.#backend.leaderlessMs() < (maxChecksWithoutLeader - 1) * limits.electionTimeoutMs
   }
 
   /** True if the cluster version is v3. Until the members agree on a version, this member's version is assumed. */

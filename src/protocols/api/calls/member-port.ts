@@ -340,6 +340,8 @@ export interface MemberPort {
   /** True after a failed disk write: every write is rejected. */
   isReadOnly(): boolean
   hasLeader(): boolean
+  /** The time since this member lost its leader: 0 if it has one, and infinite if it has had none since its start. */
+  leaderlessMs(): number
   /** If the request would grow a store that is over its quota, raises this member's alarm and then rejects with `NoSpace`. */
   checkQuota(costBytes: number): Promise<never> | undefined
   /** Returns an error if an active alarm blocks this command. */

@@ -49,6 +49,8 @@ export class Leadership {
   readonly #waiters = new Set<() => void>()
   /** The commit index at the last two calls of `onRound`. */
   #commits = { earlier: 0, last: 0 }
+  /** Undefined while there is a leader. */
+  #leaderLostAtMs: number | undefined = Number.NEGATIVE_INFINITY
 
   constructor(options: LeadershipOptions) {
     this.#options = options
@@ -58,8 +60,15 @@ export class Leadership {
     return this.#options.consensus.role === 'leader'
   }
 
+  get leaderlessMs(): number {
+    return this.#leaderLostAtMs === undefined ? 0 : this.#options.clock.monotonicMs() - this.#leaderLostAtMs
+  }
+
   /** Called when the Raft core reports a leader or role change. */
   onChange(): void {
+    const { clock, consensus } = this.#options
+    if (consensus.leader === 0n) this.#leaderLostAtMs ??= clock.monotonicMs()
+    else this.#leaderLostAtMs = undefined
     const waiters = [...this.#waiters]
     this.#waiters.clear()
     for (const wake of waiters) wake()
