@@ -42,6 +42,7 @@ test('a watch from the compact revision gets every change of a key that a transa
     client.take().flatMap(({ events }) => events.map(({ kv }) => `${kv.version === 0 ? 'delete' : 'put'} ${kv.key}`)),
     ['delete a', 'delete b', 'put b', 'put c', 'delete c'],
   )
+  assert.equal(reopened.store.state.pins.size, 0, 'a pin would hold the next compaction forever')
   reopened.store.applyPut(putOf('d', 'new'))
   await reopened.store.applyCompaction(5).ok?.finished
   assert.equal(reopened.counts.of('revisions'), 2)
