@@ -20,6 +20,8 @@ const findings = {
   'dead-transfer-is-waited-for': 'a member that lost power while receiving a snapshot soon gets another',
   'dns-result-kept-for-ever': 'members follow a peer whose name points to a new address',
   'full-disk-is-permanent': 'a single member accepts writes again after its disk was full',
+  'forced-cluster-drops-its-tail':
+    'a forced new cluster keeps the writes that its member does not know to be committed',
 }
 
 const seedsMax = 500

@@ -82,6 +82,7 @@ export async function checkAtRest(client: Client, watchers: readonly Watcher[]):
     watchers.every(({ revision }) => revision >= world.revision),
   )
   world.history.check(world.journal)
+  world.replicas.checkSkips(world.journal)
   await checkDrained(world, () => listedMachines(client))
   await checkRemovedMembersExit(world)
 }

@@ -27,8 +27,8 @@ function hashQuotas(quotas: Quotas, usage: UsageTracker): number {
 export class ReplicaChecker {
   /** The highest compact revision that any member has applied. */
   compactRevision = 0
-  /** The revisions to which a recovery has skipped. They have no events. */
-  readonly skippedTo = new Set<number>()
+  /** The revisions to which a recovery has skipped, which have no events, each with the last revision before the skip. */
+  readonly skippedTo = new Map<number, number>()
   readonly #runLog: RunLog
   /** Keyed by log index. */
   readonly #first = new Map<number, { readonly name: string; readonly state: readonly number[] }>()
@@ -39,13 +39,22 @@ export class ReplicaChecker {
     this.#runLog = runLog
   }
 
+  /** A recovery that loses a write skips its revision instead of reusing it, so no event contradicts the write. */
+  checkSkips({ writes }: { readonly writes: ReadonlyMap<number, readonly string[]> }): void {
+    for (const [to, from] of this.skippedTo) {
+      const lost = [...writes.keys()].find((revision) => revision > from && revision <= to)
+      if (lost !== undefined)
+        this.#runLog.fail('nothing acknowledged is lost', `a recovery skipped revision ${lost}: ${writes.get(lost)}`)
+    }
+  }
+
   /** Called after a command has executed, just before its entry counts as applied. */
   onApplied({ name, member }: Machine): void {
     if (member === undefined) return
     const { appliedIndex, store, leases, auth, confState, membership, quotas } = member.machine
     this.compactRevision = Math.max(this.compactRevision, store.compactRevision)
     const { startRevision, sourceRevision } = membership.origin
-    if (startRevision > sourceRevision) this.skippedTo.add(startRevision)
+    if (startRevision > sourceRevision) this.skippedTo.set(startRevision, sourceRevision)
     this.#mayDowngrade ||= membership.downgrade.enabled
     this.#checkVersion(appliedIndex, membership.protocolLevel)
     const state = [
