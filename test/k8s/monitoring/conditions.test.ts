@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { longLimitMs } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
 import { at } from '../../support/kubernetes/chart.ts'
 import { pluginEnvironment, pluginOutput, runPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { scrape } from '../../support/metrics-session.ts'
@@ -11,7 +10,7 @@ import { testDirectory } from '../../support/temporary-directory.ts'
 import { CertManager, skipWithoutCertManager } from '../cert-manager.ts'
 import { ChartRelease } from '../chart-release.ts'
 
-const skip = fullFormOnly || skipWithoutCertManager
+const skip = skipWithoutCertManager
 const release = new ChartRelease(skip)
 const home = testDirectory({ after })
 const ofController = '--selector=app.kubernetes.io/component=controller'
