@@ -40,7 +40,7 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
   },
   long: {
     'memory-limits': goClient('everyday-384,everyday-128,memory-512 --overloads all'),
-    damage: ['chaos -- damage --seed 265956361 --trials 300', 'chaos -- damage --seed 1 --trials 50 --etcd'],
+    damage: ['chaos -- damage --seed 894330754 --trials 300', 'chaos -- damage --seed 1 --trials 50 --etcd'],
     repair: goClient('repair'),
     'largest-store': goClient('20gb-3'),
     'most-keys': goClient('keys --pairs 1'),
