@@ -80,6 +80,6 @@ const includes = [`-I${packages}/napi-macros`, `-I${resolve(process.execPath, '.
 const linking = ['-shared', '-fPIC', '-fvisibility=hidden', '-Wl,-Bsymbolic', '-s', '-lrocksdb']
 execFileSync(
   process.env.CXX || 'g++',
-  ['-O2', '-std=gnu++17', ...includes, '-xc++', '-', ...flags, ...linking, '-o', destination],
+  ['-O2', '-std=gnu++23', ...includes, '-xc++', '-', ...flags, ...linking, '-o', destination],
   { input: source, stdio: ['pipe', 2, 2] },
 )
