@@ -36,7 +36,7 @@ export class GoSort<T> {
    * @returns true once the list is sorted
    */
   advance(itemsMax: number): boolean {
-    for (let budget = itemsMax; budget > 0; ) {
+    for (let budget = itemsMax; budget > 0;) {
       const span = this.#unsorted.pop()
       if (span === undefined) break
       budget -= span.end - span.start
@@ -179,7 +179,7 @@ function sampleThree<T>({ items, less }: List<T>, first: number, second: number,
 function fixInversions<T>(list: List<T>, { start, end }: Bounds): boolean {
   const { items, less } = list
   let fixes = 0
-  for (let at = start + 1; at < end; ) {
+  for (let at = start + 1; at < end;) {
     if (!less(items[at] as T, items[at - 1] as T)) {
       at++
       continue

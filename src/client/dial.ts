@@ -43,7 +43,7 @@ export async function dial(
     if (first.resolveAddress === undefined) await waitForLookup(first.address.target, limit(lookupMsMax))
     let link = first
     // The wait is counted in short steps, so that a blocked event loop does not use up the timeout.
-    for (let remainingMs = dialTimeoutMs; !link.isReady; ) {
+    for (let remainingMs = dialTimeoutMs; !link.isReady;) {
       if (link.isClosed && !isDone) {
         link = linkTo(link.endpoint)
         links[at] = link

@@ -39,7 +39,7 @@ export class WatchSocket implements Disposable {
 
   /** Scans the fields of a `WatchResponse`. */
   #count(bytes: Buffer, from: number, end: number): void {
-    for (let at = from; at < end; ) {
+    for (let at = from; at < end;) {
       const tag = bytes[at++] as number
       let value = 0
       for (let shift = 0; ; shift += 7) {

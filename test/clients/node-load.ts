@@ -61,7 +61,7 @@ await Promise.all([
 ])
 const { header } = await client.put('js/small/last', '')
 let events = 0
-for (let revision = 0; revision < (header?.revision ?? 0); ) {
+for (let revision = 0; revision < (header?.revision ?? 0);) {
   const message = await watched.next()
   assert.equal(message.canceled, false)
   events += message.events.length

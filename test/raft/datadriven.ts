@@ -76,7 +76,7 @@ export class Arguments {
 export function parse(text: string): Stanza[] {
   const lines = text.split(/\r?\n/)
   const stanzas: Stanza[] = []
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const line = at + 1
     let command = (lines[at++] ?? '').trim()
     if (command === '' || command.startsWith('#')) continue

@@ -281,7 +281,7 @@ function framed(message: Buffer, flag = 0): Buffer {
 
 function messagesIn(body: Buffer): string[] {
   const messages: string[] = []
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const end = at + 5 + body.readUInt32BE(at + 1)
     messages.push(body.toString('hex', at + 5, end))
     at = end

@@ -78,7 +78,7 @@ async function* readParts(
   // Keep the connection open after an early exit, so that the error response can be sent on it.
   const body = request.iterator({ destroyOnReturn: false })
   try {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       waiting.sinceMs = clock.monotonicMs()
       const { done, value } = (await body.next()) as IteratorResult<Buffer, undefined>
       waiting.sinceMs = undefined

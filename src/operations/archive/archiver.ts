@@ -332,7 +332,7 @@ export class Archiver {
   async #storeSegments(writer: ChainWriter, signal: AbortSignal): Promise<never> {
     const { segmentIntervalMs, logger } = this.options
     let reportedOffsetMs = 0
-    for (let dueMs = realClock.monotonicMs() + segmentIntervalMs; ; ) {
+    for (let dueMs = realClock.monotonicMs() + segmentIntervalMs; ;) {
       await sleep(realClock, Math.min(pollMs, segmentIntervalMs), signal)
       signal.throwIfAborted()
       if (realClock.monotonicMs() >= dueMs) {

@@ -48,7 +48,7 @@ async function readOutages(
   damage: ArchiveDamaged[],
 ): Promise<Outage[]> {
   const outages = [...(last.outages ?? [])]
-  for (let number = last.previousOutageSegment; number !== undefined; ) {
+  for (let number = last.previousOutageSegment; number !== undefined;) {
     const header = await readHeader(archive, generation, number)
     if (header instanceof ArchiveDamaged) {
       damage.push(header)

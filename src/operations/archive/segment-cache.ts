@@ -41,7 +41,7 @@ export class SegmentCache implements AsyncDisposable {
     const content = await this.#archive.read(name)
     const [at, bytes] = [this.#end, content.length]
     this.#end += bytes
-    for (let done = 0; done < bytes; )
+    for (let done = 0; done < bytes;)
       done += (await this.#file.write(content, done, bytes - done, at + done)).bytesWritten
     this.#ranges.set(name, { at, bytes })
     return content

@@ -207,7 +207,7 @@ function sha256(bytes: Buffer): Buffer {
 }
 
 function* decodeRecords(bytes: Buffer): Generator<ArchiveRecord> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const kind = bytes.readUInt8(at)
     const timeMs = bytes.readUIntBE(at + 1, 6)
     const start = at + recordHeadBytes

@@ -62,7 +62,7 @@ class Recording {
 
   /** Lets time pass, with a poll each second that confirms `scope`, and stores a segment. */
   async pass(seconds: number, scope: 'all' | 'keys' | 'nothing' = 'all'): Promise<void> {
-    for (const end = this.seconds + seconds; this.seconds < end; ) {
+    for (const end = this.seconds + seconds; this.seconds < end;) {
       this.seconds++
       if (scope !== 'nothing') this.#writer.confirm(scope, this.seconds * 1000)
     }

@@ -158,7 +158,7 @@ async function* convertChunks(
   const batch: Buffer[] = []
   let [filled, index] = [0, 0]
   for await (const bytes of source) {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + chunkBytes - filled)
       at += part.length
       // Even a full chunk waits for the next byte, because it may be the final one.

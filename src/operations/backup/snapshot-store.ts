@@ -137,7 +137,7 @@ export function isDenied(error: unknown): boolean {
 /** Yields a snapshot's bytes in chunks. Each chunk is valid until the next is requested. */
 export async function* readSnapshotChunks(snapshot: StoredSnapshot): AsyncGenerator<Buffer> {
   const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, snapshot.bytes))
-  for (let at = 0; at < snapshot.bytes; ) {
+  for (let at = 0; at < snapshot.bytes;) {
     const read = await snapshot.read(buffer, at)
     if (read === 0) throw new Error(`the snapshot ends after ${at} of ${snapshot.bytes} bytes`)
     at += read

@@ -224,7 +224,7 @@ export class Follower {
 
   async #checkHistoryPeriodically(source: RemoteMember, signal: AbortSignal): Promise<never> {
     const { copy, clock } = this.#options
-    for (let costMs = 0; ; ) {
+    for (let costMs = 0; ;) {
       await sleep(clock, Math.max(historyCheckIntervalMs, costMs / historyCheckShare), signal)
       await this.#waiters.until(() => this.#state === 'current', { signal })
       const startMs = clock.monotonicMs()

@@ -103,7 +103,7 @@ async function copyFiles(
   names: readonly string[],
   rename: (name: string) => string,
 ): Promise<void> {
-  for (let at = 0, startedEnd = 0, width = parallelCopies; at < names.length; ) {
+  for (let at = 0, startedEnd = 0, width = parallelCopies; at < names.length;) {
     startedEnd = Math.max(startedEnd, at + width)
     const copies = names.slice(at, at + width).map((name) => copyFile(store, name, rename(name)))
     const failure = (await Promise.allSettled(copies)).find((result) => result.status === 'rejected')

@@ -4,7 +4,7 @@
 export function quote(text: string | Uint8Array): string {
   const bytes = Buffer.from(text)
   let quoted = ''
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = runeLength(bytes, at)
     if (length === 0) {
       quoted += `\\x${hexByte(bytes[at] ?? 0)}`

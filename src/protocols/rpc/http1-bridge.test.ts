@@ -98,7 +98,7 @@ function openSession(t: TestContext, listener: RequestListener, resources?: Reso
 
 /** Resolves with the count once it has stayed the same for many event loop iterations. All I/O here is in process. */
 async function settle(count: () => number): Promise<number> {
-  for (let last = -1; ; ) {
+  for (let last = -1; ;) {
     for (let i = 0; i < 300; i++) await turn()
     if (last === count()) return last
     last = count()

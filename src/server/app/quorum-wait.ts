@@ -23,7 +23,7 @@ export async function waitForLostQuorum(
   signal: AbortSignal,
 ): Promise<boolean> {
   const waitMs = waitElectionTimeouts * host.limits.electionTimeoutMs
-  for (let hasWarned = false; ; ) {
+  for (let hasWarned = false; ;) {
     await sleep(clock, waitMs, signal)
     if (signal.aborted) return false
     const members = host.running?.machine.membership.members() ?? []

@@ -123,7 +123,7 @@ function findUnpairedMarker(texts: readonly PemPart[]): number[] {
 /** Reads the lists in DER at the start of `bytes`, and the white space around them. Returns the serial numbers of each. */
 function readLists(bytes: Buffer, describePlace: (offset: number) => string): { lists: string[][]; end: number } {
   const lists: string[][] = []
-  for (let end = 0; ; ) {
+  for (let end = 0; ;) {
     while (end < bytes.length && separators.includes(bytes.readUInt8(end))) end++
     const rest = bytes.subarray(end)
     // The tag of a sequence is also the digit 0, with which a note may start.

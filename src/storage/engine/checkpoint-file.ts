@@ -252,7 +252,7 @@ class ReadAheadFile {
     this.#left -= length
     if (length <= this.#chunk.length) return this.#takeFromChunk(length)
     if (length > this.#joined.length) this.#joined = Buffer.allocUnsafeSlow(Math.max(length, 2 * this.#joined.length))
-    for (let filled = 0; ; ) {
+    for (let filled = 0; ;) {
       filled += this.#takeFromChunk(length - filled).copy(this.#joined, filled)
       if (filled === length) return this.#joined.subarray(0, length)
       this.#chunk = await this.#next

@@ -121,7 +121,7 @@ async function* readRecords(files: Files, names: readonly string[]): AsyncGenera
 }
 
 function* records(bytes: Buffer, file: string): Generator<WalRecord> {
-  for (let at = 0; at + 8 <= bytes.length; ) {
+  for (let at = 0; at + 8 <= bytes.length;) {
     const length = bytes.readBigInt64LE(at)
     if (length === 0n) return // preallocated space
     const recordBytes = Number(length & lengthMask)

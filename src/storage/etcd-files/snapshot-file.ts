@@ -102,7 +102,7 @@ export class SnapshotFile {
     const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, to - from))
     const file = await this.openReader()
     try {
-      for (let at = from; at < to; ) {
+      for (let at = from; at < to;) {
         const read = await file.read(buffer.subarray(0, to - at), at)
         if (read === 0) throw new SnapshotDamaged(`the snapshot ends after ${at} of ${this.bytes} bytes`)
         at += read

@@ -77,7 +77,7 @@ export function guessMarkerIndex(segment: Buffer): number {
   const parsed = parseHeader(segment)
   if (!('header' in parsed)) return 0
   let { index } = parsed.header.snapshot
-  for (let at = parsed.end; at + minRecordBytes <= segment.length; ) {
+  for (let at = parsed.end; at + minRecordBytes <= segment.length;) {
     const length = segment.readUInt32LE(at)
     const kind = segment[at + recordHeadBytes]
     if (length > 0 && (kind === recordKinds.snapshot || kind === recordKinds.restart))

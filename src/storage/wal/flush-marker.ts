@@ -117,7 +117,7 @@ export function isMarkerTorn(bytes: Buffer, at: number): boolean {
 function zeroTails(bytes: Buffer, { start, end, position }: { start: number; end: number; position: number }): number {
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   let sum = 0
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     const to = Math.min(end, from + sectorBytes - ((position + from - start) % sectorBytes))
     // Bytes past the end of the file count as zeros.
     let tail = Math.max(from, Math.min(to, bytes.length))

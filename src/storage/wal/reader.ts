@@ -147,7 +147,7 @@ async function readAllSegments(files: Files, directory: string, names: readonly 
   const paths = names.map((name) => join(directory, name))
   const headers = new Map<string, SegmentHeader>()
   let damage: WalCorruptError | undefined
-  for (let first = 0; damage === undefined || first < names.length; ) {
+  for (let first = 0; damage === undefined || first < names.length;) {
     try {
       const log = await readSegments(files, directory, names.slice(first), headers)
       if (damage === undefined) return log
@@ -260,7 +260,7 @@ export async function readEntries(files: Files, range: FlushRange): Promise<LogE
   await readPart(files, path, bytes, offset)
   const entries: LogEntry[] = []
   let { chain } = range
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const mark = tryReadFlushMarker(bytes, at, sequence, chain, offset + at)
     const read = mark === undefined || at + mark.bytes > bytes.length ? undefined : readRecords(bytes, mark, chain)
     if (mark === undefined || read === undefined || read.bad !== undefined) {

@@ -41,7 +41,7 @@ export async function verifySegment(
     if (!('header' in parsed) || parsed.header.sequence !== sequence) throw new Error('its header is corrupt')
     let { chain } = parsed.header
     rest = rest.subarray(parsed.end)
-    for (let offset = parsed.end; offset < bytes; ) {
+    for (let offset = parsed.end; offset < bytes;) {
       if (rest.length < flushMarkerBytes) rest = await read(offset)
       const mark = tryReadFlushMarker(rest, 0, sequence, chain, offset)
       if (mark === undefined) throw new Error(`the write at offset ${offset} is missing or corrupt`)

@@ -46,7 +46,7 @@ With --prefix, prints one line per changed key, with the key in place of the val
         { prefix: parseKeyArgument(key), deletesOnly: flags.deletes, limit: left },
         lookup,
       )
-    for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
+    for (let before: number | undefined = 0; before !== undefined && left > 0;) {
       const request = { key: parseKeyArgument(key), before, limit: Math.min(left, pageRevisions) }
       const page: HistoryResponse = await callExplorer(session, ExplorerService.methods.history, request)
       const authors = await lookup?.find(page.revisions.map(({ modRevision }) => modRevision))

@@ -28,7 +28,7 @@ export async function printPrefixHistory(
   lookup: AuthorLookup | undefined,
 ): Promise<void> {
   let left = limit
-  for (let before: number | undefined = 0; before !== undefined && left > 0; ) {
+  for (let before: number | undefined = 0; before !== undefined && left > 0;) {
     const request = { prefix, deletesOnly, before, limit: Math.min(left, pageRevisions) }
     const page: ChangesResponse = await callExplorer(session, ExplorerService.methods.changes, request)
     const authors = await lookup?.find(page.revisions.map(({ revision }) => revision))

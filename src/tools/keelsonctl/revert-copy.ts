@@ -193,7 +193,7 @@ async function* readFrames(path: string): AsyncGenerator<Buffer> {
     return buffer.subarray(0, await file.read(buffer, position))
   }
   try {
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const header = await read(offset, frameHeaderBytes)
       const start = offset + frameHeaderBytes
       if (start > bytes || start + header.readUInt32LE(0) > bytes) throw damaged(path, offset)

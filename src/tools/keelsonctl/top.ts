@@ -51,7 +51,7 @@ async function drawFrames(observer: ClusterObserver, first: ClusterView, interva
   const stopSignal = AbortSignal.any([screen.quit, interrupt.signal])
   const colour = (process.env['NO_COLOR'] ?? '') === ''
   let frame = buildFrame(first, undefined)
-  for (let before = first; ; ) {
+  for (let before = first; ;) {
     const [now, time] = [frame, timeOfDay()]
     screen.draw((columns) => [...renderFrame(now, time, { columns, colour }), '', "press 'q' to quit"])
     await sleep(realClock, intervalMs, stopSignal)
@@ -71,7 +71,7 @@ async function printFrames(
 ): Promise<void> {
   using interrupt = new Interrupt()
   const columns = process.stdout.isTTY ? process.stdout.columns : nonTerminalColumns
-  for (let before = first; ; ) {
+  for (let before = first; ;) {
     await sleep(realClock, interval, interrupt.signal)
     if (interrupt.signal.aborted) return
     const view = await observer.observe()

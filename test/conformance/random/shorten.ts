@@ -27,7 +27,7 @@ export async function shorten<T>(
 
   for (let part = Math.ceil(best.length / 2); part > 0; part = part === 1 ? 0 : Math.ceil(part / 2)) {
     // Work backwards, because later steps depend on earlier ones.
-    for (let end = best.length; end > 0 && tries < triesMax; ) {
+    for (let end = best.length; end > 0 && tries < triesMax;) {
       const from = Math.max(0, end - part)
       end = (await improves(best.toSpliced(from, end - from))) ? Math.min(from, best.length) : from
     }

@@ -75,7 +75,7 @@ test('small keys raise NOSPACE; then the member restarts, reads, deletes and rec
   const watch = client.stream(methods.watch)
   watch.write({ requestUnion: { case: 'createRequest', value: { ...all, fragment: true } } })
   await new StreamReader<WatchResponse>(watch).next()
-  for (let from = 0, size = written; from < written / 4; ) {
+  for (let from = 0, size = written; from < written / 4;) {
     try {
       await client.call(
         methods.deleteRange,

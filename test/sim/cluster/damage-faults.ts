@@ -106,7 +106,7 @@ function othersOf({ world, target }: FaultContext): Machine[] {
 }
 
 async function waitFor({ world }: FaultContext, isDone: () => boolean): Promise<boolean> {
-  for (const untilMs = world.nowMs + patienceMs; !isDone() && world.nowMs < untilMs; ) await world.outside.sleep(3)
+  for (const untilMs = world.nowMs + patienceMs; !isDone() && world.nowMs < untilMs;) await world.outside.sleep(3)
   return isDone()
 }
 

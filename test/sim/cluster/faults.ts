@@ -71,7 +71,7 @@ const networkFaults = {
   },
   flap: async (s) => {
     s.note(`the links of ${s.target.name} flap for ${s.forMs} ms`)
-    for (const untilMs = s.world.nowMs + s.forMs; s.world.nowMs < untilMs; ) {
+    for (const untilMs = s.world.nowMs + s.forMs; s.world.nowMs < untilMs;) {
       const undo = cut([...linksFrom(s), ...linksTo(s)])
       await s.world.outside.sleep(s.random.below(1_500))
       if (s.random.chance(0.5)) s.world.network.reset(s.target.address)

@@ -201,7 +201,7 @@ export function fuzzOnce(seed: number): void {
   later = []
   const raw = new RawConnection(services)
   const bytes = damage(conversationOf(seed), random)
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     // Often all at once, sometimes byte by byte.
     const length = random(2) === 0 ? bytes.length : 1 + random(random(2) === 0 ? 10 : 1_000)
     raw.send(bytes.subarray(at, at + length))

@@ -235,7 +235,7 @@ export function messageFrame(id: number, message: Buffer): Buffer {
 
 export function parseFrames(bytes: Buffer): Frame[] {
   const frames: Frame[] = []
-  for (let at = 0; at + frameHeaderBytes <= bytes.length; ) {
+  for (let at = 0; at + frameHeaderBytes <= bytes.length;) {
     const length = bytes.readUIntBE(at, 3)
     const from = at + frameHeaderBytes
     frames.push({

@@ -79,7 +79,7 @@ function applyPart(content: Content, change: Change, random: SeededEntropy): voi
   }
   const { position, bytes } = change
   const likely = random.below(5) / 4
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const to = Math.min(bytes.length, from + sectorBytes - ((position + from) % sectorBytes))
     const part = random.chance(0.1) ? from + random.below(to - from) : to
     if (random.chance(likely)) content.write(bytes.subarray(from, part), position + from)

@@ -175,7 +175,7 @@ export class CheckedLoad implements AsyncDisposable {
     stream.write({ requestUnion: { case: 'createRequest', value: { ...range, startRevision } } })
     const seen = new Set<string>()
     try {
-      for (let reached = startRevision - 1; reached < endRevision; ) {
+      for (let reached = startRevision - 1; reached < endRevision;) {
         const response = await withDeadline('the history arrives', reader.next(), { limitMs: patient.deadlineMs })
         if (response.canceled) throw new Error(`${endpoint} canceled the watch: ${response.cancelReason}`)
         for (const kv of response.events.flatMap(({ kv }) => kv ?? [])) {

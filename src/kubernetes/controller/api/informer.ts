@@ -127,7 +127,7 @@ export class Informer<T extends KubernetesObject, Cached> {
   async #list(signal: AbortSignal): Promise<KubernetesListObject<Entry<Cached>>> {
     const { api, list } = this.#options
     const items: Entry<Cached>[] = []
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const request = { ...this.#selectors, limit: pageSize, ...(token && { _continue: token }), signal }
       const page = await api.call<KubernetesListObject<T>>(list, request)
       signal.throwIfAborted()

@@ -99,7 +99,7 @@ async function* matchBatches(
   matcher: Matcher,
 ): AsyncGenerator<{ batch: KeyValueBatch; hits: readonly MatchResult[] }> {
   try {
-    for (let step = await source.next(); step.done !== true; ) {
+    for (let step = await source.next(); step.done !== true;) {
       const [hits, next] = await Promise.all([matcher.match(step.value), source.next()])
       yield { batch: step.value, hits }
       step = next

@@ -81,7 +81,7 @@ export class EventTransfer implements TransferStatus {
         if (write === undefined) await this.#sendWhole(fields, message, transfer)
         else {
           this.#write(() => write(encoded))
-          for (let left = message.encodedBytes; left > 0; ) left -= await this.#sendChunk(write, transfer)
+          for (let left = message.encodedBytes; left > 0;) left -= await this.#sendChunk(write, transfer)
         }
         observer.onWatchSent?.('events', this.#writingMs / 1000, message.count)
         this.#writingMs = 0

@@ -214,7 +214,7 @@ function* splitIntoChunks<T, Item>(
   getBytes: (item: Item) => number,
   toChunk: (items: readonly Item[]) => T,
 ): Generator<T, undefined> {
-  for (let at = 0; at < items.length; ) {
+  for (let at = 0; at < items.length;) {
     let end = at
     for (let bytes = 0; end < items.length && bytes < responseChunkBytes; end++) bytes += getBytes(items[end] as Item)
     const part = toChunk(items.slice(at, end))

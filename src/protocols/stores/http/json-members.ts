@@ -60,7 +60,7 @@ function endOfString(text: string, from: number): number {
 /** Returns the offset of the comma or brace that terminates the value. */
 function endOfValue(text: string, from: number): number {
   let depth = 0
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const character = text[at]
     if (character === '"') {
       at = endOfString(text, at)

@@ -86,7 +86,7 @@ async function writeConditionally(
   change: NonNullable<RequestOpInit['request']>,
 ): Promise<number> {
   const readCurrent: RequestOpInit = { request: { case: 'requestRange', value: { key, keysOnly: true } } }
-  for (let revision = guessRevision(conditions); ; ) {
+  for (let revision = guessRevision(conditions); ;) {
     const { above, below } = findSatisfyingInterval(conditions, revision)
     const compare = [
       compareRevision(key, CompareResult.GREATER, above),

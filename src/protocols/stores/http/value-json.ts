@@ -42,7 +42,7 @@ export function* encodeValueMember(value: Uint8Array): Generator<string, void> {
 /** Encodes valid UTF-8 bytes as a JSON string. */
 export function* encodeJsonString(utf8: Buffer): Generator<string, void> {
   yield '"'
-  for (let at = 0; at < utf8.length; ) {
+  for (let at = 0; at < utf8.length;) {
     let end = Math.min(at + chunkBytes, utf8.length)
     while (isContinuationByte(utf8[end])) end--
     yield JSON.stringify(utf8.toString('utf8', at, end)).slice(1, -1)

@@ -39,7 +39,7 @@ async function sendOutput(output: AsyncGenerator<Buffer>): Promise<void> {
   let chunk = Buffer.allocUnsafeSlow(chunkBytes)
   let filled = 0
   for await (const part of output) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       const copied = part.copy(chunk, filled, at)
       at += copied
       filled += copied

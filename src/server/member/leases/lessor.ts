@@ -183,7 +183,7 @@ export class Lessor {
   async renew(id: bigint): Promise<number> {
     const { clock, leases, appliesEarlierTerm } = this.#options
     const requestedMs = clock.monotonicMs()
-    for (let confirmed = false; ; ) {
+    for (let confirmed = false; ;) {
       const source = this.#options.source?.()
       if (source !== undefined) return source.renew(id)
       if (this.#options.isSuperseded?.()) throw new RequestError('Superseded')

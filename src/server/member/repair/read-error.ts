@@ -30,7 +30,7 @@ export async function findUnreadable(
       if (found === undefined || found.isDirectory || found.bytes === 0) return
       const file = await deviceReader.open(path, { mode: 'read' })
       try {
-        for (let at = 0; (await file.read(buffer, at)) === readBytes; ) at += readBytes
+        for (let at = 0; (await file.read(buffer, at)) === readBytes;) at += readBytes
       } finally {
         await file.close()
       }

@@ -66,7 +66,7 @@ export class MemoryWaits {
     )
     const need = { heapBytes: 0, totalBytes: 0 }
     const wait: Wait = { call, untilMs, need, marginBytes: 0, revisionMax: findRevisionMax(op) }
-    for (let rejection = first; ; ) {
+    for (let rejection = first; ;) {
       if (!this.#mayCompact() || clock.monotonicMs() >= untilMs) throw rejection
       // The rejection comes from one check. No history may be removed for a request that a later check rejects anyway.
       const measured = await memory.measureNeed(op, isSentWhole, () => takeTurn(resources, call))

@@ -376,7 +376,7 @@ export class StateMachine {
   }
 
   async #applyInSteps(entries: readonly Entry[], first: PausedEntry): Promise<void> {
-    for (let paused: PausedEntry | undefined = first; paused !== undefined; ) {
+    for (let paused: PausedEntry | undefined = first; paused !== undefined;) {
       // Complete the entries applied so far without waiting for the rest.
       if (this.appliedIndex > this.#finishedIndex) await this.#finishBatch()
       await this.store.prepare(paused)

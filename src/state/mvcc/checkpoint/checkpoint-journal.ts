@@ -38,7 +38,7 @@ export class CheckpointJournal {
   /** Applies the next rows of the journal to an index that was just loaded from the checkpoint. */
   replay(index: KeyIndex, rows: readonly Row[]): void {
     for (const { key, value } of rows) {
-      for (const entries = new EntryReader(value); !entries.isDone; ) {
+      for (const entries = new EntryReader(value); !entries.isDone;) {
         if (index.dropOldest(entries.next(), entries.next(), entries.next())) this.rowsDropped++
       }
       this.#nextSequence = key.readUIntBE(journalKeyPrefix.length, sequenceBytes) + 1

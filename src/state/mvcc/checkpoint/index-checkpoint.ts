@@ -111,7 +111,7 @@ export class IndexCheckpointWriter {
     yield* this.#endStep()
     let newestSeen = revision
     let isDense = true
-    for (let slot = 0; slot < slots; ) {
+    for (let slot = 0; slot < slots;) {
       for (; slot < slots && this.#stepRevisionsLeft > 0 && this.#page.count < pageSlots; slot++) {
         if (this.#addKey(slot, positions)) isDense &&= this.#keys === slot + 1
       }
@@ -120,7 +120,7 @@ export class IndexCheckpointWriter {
       if (this.#stepRevisionsLeft <= 0) yield* this.#endStep()
     }
     block.begin(tags.leaves)
-    for (let next: string | undefined = ''; next !== undefined; ) {
+    for (let next: string | undefined = ''; next !== undefined;) {
       const part = index.leafPartFrom(next)
       this.#addLeaf(part, positions)
       next = part.next

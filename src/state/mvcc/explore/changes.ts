@@ -45,7 +45,7 @@ export async function listChanges(
   let floor = after
   for await (const slots of reader.slices(prefixSpan(prefix))) {
     for (const slot of slots) {
-      for (let record = reader.recordAt(slot, newest); record !== notFound; ) {
+      for (let record = reader.recordAt(slot, newest); record !== notFound;) {
         const revision = index.mainRevisionOf(slot, record)
         if (revision <= floor) break
         const key = index.slots.keyOf(slot)

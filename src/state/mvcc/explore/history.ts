@@ -16,7 +16,7 @@ export async function readKeyHistory(
 ): Promise<{ revisions: KeyValue[]; more: boolean }> {
   const revisions: KeyValue[] = []
   let bytes = 0
-  for (let at = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision; ; ) {
+  for (let at = before > 0 ? Math.min(before - 1, reader.revision) : reader.revision; ;) {
     const slot = reader.index.find(key)
     const record = slot < 0 ? notFound : reader.recordAt(slot, at)
     if (record === notFound) return { revisions, more: false }

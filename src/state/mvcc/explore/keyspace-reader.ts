@@ -112,7 +112,7 @@ export class KeyspaceReader {
    */
   async *slices(span: KeySpan): AsyncGenerator<readonly number[]> {
     for (const part of this.readablePartsOf(span)) {
-      for (let from: string | undefined = part.from; from !== undefined; ) {
+      for (let from: string | undefined = part.from; from !== undefined;) {
         await this.pause()
         const slots: number[] = []
         from = this.index.collect({ from, to: part.to }, sliceKeys, slots)
@@ -135,7 +135,7 @@ export class KeyspaceReader {
   }
 
   async *#bySlot({ from, to }: KeySpan, used: number): AsyncGenerator<readonly number[]> {
-    for (let slot = 0; slot < used; ) {
+    for (let slot = 0; slot < used;) {
       await this.pause()
       const slots: number[] = []
       for (const end = Math.min(used, slot + sliceKeys); slot < end; slot++) {

@@ -58,7 +58,7 @@ async function findAcquisition(reader: KeyspaceReader, name: string, created: nu
       // A session reuses its key for later claims, so the key's latest deletion may not be the right one. Walk back to
       // a claim older than the holder's, and take the deletion that ended it.
       let deleted = 0
-      for (let record = reader.recordAt(slot, reader.revision); record !== notFound; ) {
+      for (let record = reader.recordAt(slot, reader.revision); record !== notFound;) {
         const revision = index.mainRevisionOf(slot, record)
         if (index.versionOf(slot, record) === 0) deleted = revision
         else if (index.createRevisionOf(slot, record) < created) {

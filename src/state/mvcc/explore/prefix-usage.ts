@@ -38,7 +38,7 @@ export async function measurePrefixUsage(reader: KeyspaceReader, query: PrefixUs
     for (const slot of slots) {
       if (reader.recordAt(slot, revision) === notFound) continue
       const usage = groups.of(index.slots.keyOf(slot))
-      for (let at = revision; at > 0; ) {
+      for (let at = revision; at > 0;) {
         at = addRevision(reader, slot, at, usage, query.sinceRevision, sample)
         // A single key can have a million revisions.
         if (++steps % (4 * sliceKeys) === 0) await reader.pause()

@@ -118,10 +118,10 @@ async function* allRows(reader: KeyspaceReader): AsyncGenerator<readonly Row[]> 
 
 async function* readByPointLookup(reader: KeyspaceReader, marks: Uint8Array): AsyncGenerator<readonly KeyValue[]> {
   const { index, revision } = reader
-  for (let slot = marks.indexOf(1); slot >= 0; ) {
+  for (let slot = marks.indexOf(1); slot >= 0;) {
     await reader.pause()
     const keys: string[] = []
-    for (let bytes = 0; slot >= 0 && bytes < listBytesMax && keys.length < sliceKeys / scannedRowsPerLookup; ) {
+    for (let bytes = 0; slot >= 0 && bytes < listBytesMax && keys.length < sliceKeys / scannedRowsPerLookup;) {
       keys.push(index.slots.keyOf(slot))
       bytes += index.rowBytesOf(slot, index.recordAt(slot, revision))
       slot = marks.indexOf(1, slot + 1)

@@ -103,7 +103,7 @@ export class KeySlots {
 
   /** Returns the first slot in [from, end) that has a history or a tombstone, or `end`. */
   findCompactable(from: number, end: number): number {
-    for (let slot = from; slot < end; ) {
+    for (let slot = from; slot < end;) {
       const { mains, versions } = this.page(slot)
       const historyLengths = this.histories.lengthsInPage(slot)
       const first = slot - pageOffset(slot)

@@ -29,7 +29,7 @@ export function* fillLeases(
   loaded: LoadedRows,
 ): Steps<void> {
   const end = Math.min(count, keys.length)
-  for (let next = 0; next < end; ) {
+  for (let next = 0; next < end;) {
     const waiting: FoundKey[] = []
     const missing: RowRef[] = []
     for (let rows = 0, bytes = 0; next < end && rows < state.steps.values && bytes < stepRowBytes; next++) {

@@ -37,7 +37,7 @@ export async function* streamRange(
 ): AsyncGenerator<RangeResult, void, undefined> {
   const planner = new ChunkPlanner(state, run, control)
   if (run.needsSort) await whilePinned(state, run.at, () => planner.sort())
-  for (let keysMax = firstKeys; !planner.isFinished; ) {
+  for (let keysMax = firstKeys; !planner.isFinished;) {
     state.stats.ranges++
     const chunk = await whilePinned(state, run.at, () => planner.plan(keysMax))
     const { count = 0, encodedBytes: bytes = 0 } = chunk.deferred?.rows.lists[0] ?? {}

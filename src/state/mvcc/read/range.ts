@@ -133,7 +133,7 @@ export class RangeExecution {
    */
   *keys(): Generator<FoundKey | undefined, void> {
     const { steps } = this.#state
-    for (let skipped = 0; ; ) {
+    for (let skipped = 0; ;) {
       const visitedBefore = this.keysVisited
       const found = this.#takeSlice(steps.values)
       if (found === undefined) return
@@ -316,7 +316,7 @@ export class RangeExecution {
   #collectSlice(keys: number): boolean {
     const { index } = this.#state
     const skip = skipDeleted(this.revisionToPin)
-    for (let remaining = keys; remaining > 0; ) {
+    for (let remaining = keys; remaining > 0;) {
       const missing = this.#collectMax - this.#found.length
       if (missing <= 0) return !this.#countsWhileWalking || this.#countRest(remaining)
       // The slices double, because a run of deleted keys would otherwise cost a search of the tree for every few keys.

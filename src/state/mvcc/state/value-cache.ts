@@ -226,7 +226,7 @@ export class ValueCache {
   #drop(segment: Segment, keep: 'all' | 'recentlyRead'): void {
     // Without this limit, one put could move the whole cache after a range has read every value.
     let budgetBytes = segment.bytes.length / 2
-    for (let offset = 0; segment.liveBytes > 0; ) {
+    for (let offset = 0; segment.liveBytes > 0;) {
       const slot = segment.words[offset / 4] as number
       const bytes = recordBytes((segment.words[offset / 4 + 1] as number) >>> 1)
       if (this.#segmentOf(slot) === segment && this.#offsetOf(slot) === offset) {

@@ -66,7 +66,7 @@ export async function findRangeChanges(
   const oldest = new OldestChanges(from, revision)
   const span = spanOf(range)
   let keysVisited = 0
-  for (let next: string | undefined = span.from; next !== undefined && oldest.upTo >= from; ) {
+  for (let next: string | undefined = span.from; next !== undefined && oldest.upTo >= from;) {
     if (keysVisited > 0) await waitForTurn()
     const slots: number[] = []
     next = index.collect({ from: next, to: span.to }, steps.keys, slots, skipUnchanged(from))

@@ -40,7 +40,7 @@ export function* evaluateCompareInSteps(
   const range = keyRange(compare.key, compare.rangeEnd)
   const to = range.isSingleKey ? `${compare.key}\0` : range.to
   let exists = false
-  for (let next: string | undefined = range.from; next !== undefined; ) {
+  for (let next: string | undefined = range.from; next !== undefined;) {
     const slots: number[] = []
     next = state.index.collect({ from: next, to }, state.steps.keys, slots, skipDeleted(at))
     const loads: { readonly refs: RowRef[]; bytes: number }[] = []

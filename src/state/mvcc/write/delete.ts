@@ -35,7 +35,7 @@ export function* deleteRange(
   const range = keyRange(request.key, request.rangeEnd)
   const to = range.isSingleKey ? `${range.from}\0` : range.to
   let deleted = 0
-  for (let next: string | undefined = range.from; next !== undefined; ) {
+  for (let next: string | undefined = range.from; next !== undefined;) {
     const slots: number[] = []
     next = index.collect({ from: next, to }, steps.writes, slots, skipDeleted(writer.revision))
     deleted += deleteSlots(context, writer, slots)

@@ -17,7 +17,7 @@ class FakeDisk {
 
   /** Completes rounds as they start, until none is left. */
   async run(): Promise<void> {
-    for (let idle = 0; idle < 3; ) {
+    for (let idle = 0; idle < 3;) {
       const release = this.#release.splice(0)
       idle = release.length === 0 ? idle + 1 : 0
       for (const resolve of release) resolve()

@@ -34,7 +34,7 @@ export async function* scanAll(
 export async function countAll(cursor: Cursor, errors: ReadErrors): Promise<number> {
   let count = 0
   try {
-    for (let last = false; !last; ) {
+    for (let last = false; !last;) {
       const step = await cursor.step()
       count += step.reversedRows.length / 2
       last = step.last

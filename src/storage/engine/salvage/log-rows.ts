@@ -27,7 +27,7 @@ export function readLogRows(logs: ReadonlyMap<string, Buffer>): LogRows {
   let next = 0
   for (const [name, bytes] of logs) {
     let intactEnd = 0
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const { records, end } = readLog(bytes, at)
       for (const { offset, data } of records) {
         const batch = decodeBatch(data)
@@ -52,7 +52,7 @@ export function compareVersions(a: RowVersion, b: RowVersion): number {
 /** Returns undefined if a row fails its checksum. */
 function decodeBatch(batch: Buffer): RowVersion[] | undefined {
   const rows: RowVersion[] = []
-  for (const fields = new FieldReader(batch.subarray(batchHeaderBytes)); fields.bytesLeft > 0; ) {
+  for (const fields = new FieldReader(batch.subarray(batchHeaderBytes)); fields.bytesLeft > 0;) {
     const sequence = batch.readUIntLE(0, 6) + rows.length
     const [type, key] = [fields.byte(), fields.lengthPrefixed()]
     const row = type === 0 ? { key, value: undefined, sequence } : openRow(fields.lengthPrefixed(), sequence)

@@ -23,7 +23,7 @@ export async function* mergeRuns(
     return true
   }
   const refill = async (run: Run): Promise<void> => {
-    for (let next = await run.next(); !next.done && !advance(run, next.value.values()); ) next = await run.next()
+    for (let next = await run.next(); !next.done && !advance(run, next.value.values());) next = await run.next()
   }
   for (const run of runs) await refill(run)
   const chunker = new RowChunker()

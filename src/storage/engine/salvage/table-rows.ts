@@ -56,7 +56,7 @@ export async function* readTableRows(table: TableFile, findings: Findings): Asyn
 /** The data blocks come first, so all rows have been read once an intact block holds something else. */
 async function* readWithoutIndex({ name, file, bytes }: TableFile, findings: Findings): AsyncGenerator<RowVersion[]> {
   const contents = await readAroundErrors(file, 0, bytes)
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const end = findBlockEnd(contents, at)
     if (end === undefined) return void findings.faults.push(`${name} is unreadable from byte ${at} on`)
     const { rows, isComplete } = decodeBlock(contents.subarray(at, end), [])
@@ -85,7 +85,7 @@ function decodeBlock(block: Buffer, damagedValues: Buffer[]): { rows: RowVersion
   let isComplete = true
   try {
     const entries = readEntries(block[stored.length] === snappyCompression ? decompressSnappy(stored) : stored)
-    for (let key = Buffer.alloc(0); entries.bytesLeft > 0; ) {
+    for (let key = Buffer.alloc(0); entries.bytesLeft > 0;) {
       const [shared, rest, valueBytes] = [entries.varint(), entries.varint(), entries.varint()]
       key = Buffer.concat([key.subarray(0, shared), entries.bytes(rest)])
       const sealed = entries.bytes(valueBytes)

@@ -102,7 +102,7 @@ async function readLeases(client: Client, pairs: readonly KeyPair[], leases: Map
   if (unknown.size === 0) return
   const { readGrantedTtl } = await import('../../../operations/archive/source.ts')
   const read = async (id: bigint): Promise<unknown> => leases.set(id, (await readGrantedTtl(client, id)) !== undefined)
-  for (const ids = [...unknown]; ids.length > 0; ) await Promise.all(ids.splice(0, concurrentLeaseReads).map(read))
+  for (const ids = [...unknown]; ids.length > 0;) await Promise.all(ids.splice(0, concurrentLeaseReads).map(read))
 }
 
 async function* pairByKey(oldPages: KeyPages, currentPages: KeyPages): AsyncGenerator<KeyPair[]> {
@@ -150,7 +150,7 @@ async function* readCurrentKeys(client: Client, { key, rangeEnd }: KeyRange): Ke
     // etcd has no RangeStream before 3.7.
     if (!hasReason(error, 'Compacted') && codeOf(error) !== Code.Unimplemented) throw error
   }
-  for (let more = rangeEnd !== '' || from === key; more; ) {
+  for (let more = rangeEnd !== '' || from === key; more;) {
     const page: RangeResponse = await client.call(KvService.methods.range, { key: from, rangeEnd, limit: pageKeys })
     if (page.kvs.length > 0) yield page.kvs
     from = `${page.kvs.at(-1)?.key}\0`

@@ -32,7 +32,7 @@ function findRest({ edit, preview: { next, growth } }: Batch): Edit | undefined 
 export async function previewEdits(edits: readonly Edit[], signal: AbortSignal): Promise<Batch[]> {
   const batches: Batch[] = []
   for (const first of edits) {
-    for (let edit: Edit | undefined = first; edit !== undefined; ) {
+    for (let edit: Edit | undefined = first; edit !== undefined;) {
       const batch: Batch = { edit, preview: await call<EditResponse>(routes.preview, edit, signal) }
       batches.push(batch)
       edit = findRest(batch)

@@ -73,7 +73,7 @@ export class SnappyDecoder {
     const output = this.#outputView
     const inputEnd = block.length
     let to = 0
-    for (let from = start; from < inputEnd; ) {
+    for (let from = start; from < inputEnd;) {
       const tag = input.getUint8(from++)
       const kind = tag & 3
       const upper = tag >> 2

@@ -46,7 +46,7 @@ export function readLog(
   let end = start
   let parts: Buffer[] = []
   let offset = 0
-  for (let at = start; at < bytes.length; ) {
+  for (let at = start; at < bytes.length;) {
     const leftInBlock = logBlockBytes - (at % logBlockBytes)
     if (leftInBlock < headerBytes) {
       at += leftInBlock

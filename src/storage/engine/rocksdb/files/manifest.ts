@@ -80,7 +80,7 @@ export class Manifest {
   async readNewEdits(): Promise<void> {
     const file = await this.#reader.open(join(this.#directory, this.name), { mode: 'read' })
     try {
-      for (let partBytes = readBytes; ; ) {
+      for (let partBytes = readBytes; ;) {
         const blockStart = this.bytes - (this.bytes % logBlockBytes)
         const part = Buffer.allocUnsafe(partBytes)
         const filled = await file.read(part, blockStart)

@@ -175,7 +175,7 @@ export async function readDataHandles(file: ReadableFile, bytes: number): Promis
 
 /** Each entry is | shared key length | rest of the key length | value length | rest of the key | handle |. */
 function* decodeMetaIndex(block: Buffer): Generator<Handle> {
-  for (const entries = readEntries(block); entries.bytesLeft > 0; ) {
+  for (const entries = readEntries(block); entries.bytesLeft > 0;) {
     entries.varint()
     const [keyBytes, valueBytes] = [entries.varint(), entries.varint()]
     entries.bytes(keyBytes)
@@ -185,7 +185,7 @@ function* decodeMetaIndex(block: Buffer): Generator<Handle> {
 
 /** Each entry is | 0 | key length | key | handle |, because RocksDB does not share key prefixes in an index. */
 function* decodeIndex(block: Buffer): Generator<Handle> {
-  for (const entries = readEntries(block); entries.bytesLeft > 0; ) {
+  for (const entries = readEntries(block); entries.bytesLeft > 0;) {
     if (entries.varint() !== 0) throw new Error('its index has an unknown format')
     entries.lengthPrefixed()
     yield readHandle(entries)
