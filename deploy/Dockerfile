@@ -4,7 +4,7 @@
 #
 # Builds for the machine's own platform, or for the one named with --platform. RocksDB is Debian's library.
 
-ARG NODE=24
+ARG NODE=26
 
 # The output is the same for every platform, so this stage never runs under emulation.
 FROM --platform=$BUILDPLATFORM node:${NODE}-trixie AS build

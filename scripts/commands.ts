@@ -73,7 +73,6 @@ const groups: Readonly<Record<string, Group>> = {
     commands: {
       conformance: ['test/conformance/conformance-cli.ts', 'the same API tests against Keelson and etcd'],
       kubernetes: ['test/k8s/main.ts', 'the chart and the controller on a real control plane'],
-      node: ['test/run/on-node-releases.mjs', 'installation and data transfers on each supported Node.js release'],
       arm64: ['test/deploy/arm64-suite.ts', 'the package on arm64, under emulation (needs a cross compiler and QEMU)'],
       image: ['test/deploy/image-suite.ts', 'build and run the container image (needs root, buildah and debootstrap)'],
       'image-engine': [

@@ -8,9 +8,8 @@ import { fileURLToPath } from 'node:url'
 import { isLockInstalled, markLockInstalled } from './install-stamp.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const [major, minor] = process.versions.node.split('.').map(Number)
-if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`keelson needs Node.js 20.19 or newer; this is ${process.version}. Install a newer one and try again.`)
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`keelson needs Node.js 26; this is ${process.version}. Install it and try again.`)
   process.exit(1)
 }
 

@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: .ci/run quick
 
@@ -57,9 +57,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ fromJSON(needs.list.outputs.timeout) }}
     # These stages expect Debian and root. Tests create namespaces, mounts and cgroups, which needs --privileged.
-    # The image's Node.js only downloads the releases that test/support/node-releases.mjs pins.
+    # The image's Node.js only downloads the release that test/support/node-releases.mjs pins.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --privileged
     env:
       STAGE: ${{ matrix.stage }}

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type DescMessage, fromBinary, toBinary, toJson } from '@bufbuild/protobuf'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DecodeError } from '../../src/generated/runtime/codec.ts'
 import { isFullForm } from '../../test/support/full-form.ts'
 import { allMessages, arbitraryMessage, codecOf, codecs, registry, toEs, unknownField } from './testing.ts'
@@ -18,18 +18,18 @@ test('every message in proto/ has a codec, and every codec has a message', () =>
   assert.deepEqual(entries.sort(), expected.sort())
 })
 
-function forEveryMessage(property: (desc: DescMessage) => fc.IProperty<unknown>): void {
+async function forEveryMessage(property: (desc: DescMessage) => fc.Property<unknown>): Promise<void> {
   for (const desc of allMessages()) {
     try {
-      fc.assert(property(desc) as fc.IProperty<[unknown]>, runs)
+      await fc.assert(property(desc) as fc.Property<[unknown]>, runs)
     } catch (cause) {
       throw new Error(`${desc.typeName}: ${String(cause)}`, { cause })
     }
   }
 }
 
-test('messages encode to the same bytes as with protobuf-es', () => {
-  forEveryMessage((desc) =>
+test('messages encode to the same bytes as with protobuf-es', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), (message) => {
       const theirs = toBinary(desc, toEs(desc, message))
       assert.deepEqual(codecOf(desc).encode(message), Buffer.from(theirs))
@@ -38,8 +38,8 @@ test('messages encode to the same bytes as with protobuf-es', () => {
   )
 })
 
-test('decoding returns the complete message with defaults filled in', () => {
-  forEveryMessage((desc) =>
+test('decoding returns the complete message with defaults filled in', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), (message) => {
       const codec = codecOf(desc)
       const theirs = Buffer.from(toBinary(desc, toEs(desc, message)))
@@ -57,8 +57,8 @@ test('decoded messages have their properties in the same order as created ones',
   }
 })
 
-test('toJson matches the output of protobuf-es with proto field names', () => {
-  forEveryMessage((desc) =>
+test('toJson matches the output of protobuf-es with proto field names', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), (message) => {
       const theirs = toJson(desc, toEs(desc, message), { useProtoFieldName: true, registry })
       assert.deepEqual(codecOf(desc).toJson(message), theirs)
@@ -66,8 +66,8 @@ test('toJson matches the output of protobuf-es with proto field names', () => {
   )
 })
 
-test('fromJson accepts both proto and lowerCamelCase field names', () => {
-  forEveryMessage((desc) =>
+test('fromJson accepts both proto and lowerCamelCase field names', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), (message) => {
       const codec = codecOf(desc)
       const camelCased = toJson(desc, toEs(desc, message), { registry })
@@ -77,8 +77,8 @@ test('fromJson accepts both proto and lowerCamelCase field names', () => {
   )
 })
 
-test('decoding ignores the bytes outside the given range', () => {
-  forEveryMessage((desc) =>
+test('decoding ignores the bytes outside the given range', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), fc.uint8Array({ maxLength: 20 }), fc.nat(), (message, around, cut) => {
       const codec = codecOf(desc)
       const bytes = codec.encode(message, around.length)
@@ -102,12 +102,12 @@ function outcomeOf(decode: () => unknown): unknown {
   }
 }
 
-test('corrupt and random bytes are rejected with a DecodeError, or decoded as protobuf-es decodes them', () => {
+test('corrupt and random bytes are rejected with a DecodeError, or decoded as protobuf-es decodes them', async () => {
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 })
   const noise = fc.oneof(fc.constant(Buffer.alloc(0)), unknownField, fc.uint8Array({ maxLength: 30 }))
   let read = 0
   let refused = 0
-  forEveryMessage((desc) =>
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), damage, noise, (message, changes, tail) => {
       const codec = codecOf(desc)
       const bytes = Buffer.concat([codec.encode(message), tail])
@@ -124,8 +124,8 @@ test('corrupt and random bytes are rejected with a DecodeError, or decoded as pr
   assert.ok(read > 100 && refused > 100, `${read} read, ${refused} refused`)
 })
 
-test('unknown fields are skipped at any position', () => {
-  forEveryMessage((desc) =>
+test('unknown fields are skipped at any position', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), unknownField, unknownField, (message, before, behind) => {
       const codec = codecOf(desc)
       const bytes = Buffer.concat([before, codec.encode(message), behind])
@@ -134,8 +134,8 @@ test('unknown fields are skipped at any position', () => {
   )
 })
 
-test('concatenated messages merge: later fields win, lists are appended, nested messages merge', () => {
-  forEveryMessage((desc) =>
+test('concatenated messages merge: later fields win, lists are appended, nested messages merge', async () => {
+  await forEveryMessage((desc) =>
     fc.property(arbitraryMessage(desc), arbitraryMessage(desc), (first, second) => {
       const codec = codecOf(desc)
       const both = Buffer.concat([codec.encode(first), codec.encode(second)])

@@ -9,7 +9,7 @@ import {
   ScalarType,
 } from '@bufbuild/protobuf'
 import { FieldOptions_JSType, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as authpb from '../../src/generated/authpb/auth.ts'
 import * as auth from '../../src/generated/etcdserverpb/auth.ts'
 import * as cluster from '../../src/generated/etcdserverpb/cluster.ts'

@@ -47,7 +47,7 @@ async function writeCode(staged) {
     absWorkingDir: root,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     external: [dependency],
   }
   await build({ ...options, format: 'cjs', outfile: join(staged, 'index.js') })

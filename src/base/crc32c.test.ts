@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combineCrc32c, crc32c } from './crc32c.ts'
 
 const rows = [
@@ -17,8 +17,8 @@ const rows = [
 ]
 for (const { name, bytes, want } of rows) test(`crc32c: ${name}`, () => assert.equal(crc32c(bytes), want))
 
-test('crc32c: slicing by eight matches the bitwise algorithm on any range', () => {
-  fc.assert(
+test('crc32c: slicing by eight matches the bitwise algorithm on any range', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), fc.nat(100), (bytes, a, b) => {
       const start = Math.min(a, b, bytes.length)
       const end = Math.min(Math.max(a, b), bytes.length)
@@ -27,8 +27,8 @@ test('crc32c: slicing by eight matches the bitwise algorithm on any range', () =
   )
 })
 
-test('crc32c: a seed continues a previous checksum', () => {
-  fc.assert(
+test('crc32c: a seed continues a previous checksum', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.uint8Array({ maxLength: 60 }), (a, b) => {
       assert.equal(crc32c(b, crc32c(a)), crc32c(Buffer.concat([a, b])))
     }),
@@ -49,9 +49,11 @@ function bitByBit(bytes: Uint8Array): number {
   return ~crc >>> 0
 }
 
-test('the checksums of two parts combine to the checksum of the whole', () => {
+test('the checksums of two parts combine to the checksum of the whole', async () => {
   const part = fc.uint8Array({ maxLength: 3000, size: 'max' })
-  fc.assert(fc.property(part, part, (a, b) => combineCrc32c(crc32c(a), crc32c(b), b.length) === crc32c(b, crc32c(a))))
+  await fc.assert(
+    fc.property(part, part, (a, b) => combineCrc32c(crc32c(a), crc32c(b), b.length) === crc32c(b, crc32c(a))),
+  )
 })
 
 test('a combination is right for lengths beyond 32 bits', () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Fifo } from './fifo.ts'
 
-test('a queue behaves like an array under any pushes, shifts and removals', () => {
+test('a queue behaves like an array under any pushes, shifts and removals', async () => {
   const rounds = fc.array(fc.record({ pushes: fc.nat(50), shifts: fc.nat(50), removes: fc.boolean() }))
-  fc.assert(
+  await fc.assert(
     fc.property(rounds, (drawn) => {
       const fifo = new Fifo<number>()
       const matches = (item: number): boolean => item % 3 === 0

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32c } from './crc32c.ts'
 import { GoSort, goSort } from './go-sort.ts'
 
@@ -49,9 +49,9 @@ for (const { name, values, want } of rows) {
   })
 }
 
-test('the result is sorted, both in one call and incrementally', () => {
+test('the result is sorted, both in one call and incrementally', async () => {
   const lists = fc.array(fc.nat(40), { maxLength: 300 })
-  fc.assert(
+  await fc.assert(
     fc.property(lists, fc.integer({ min: 1, max: 200 }), (list, itemsMax) => {
       const want = list.toSorted((a, b) => a - b)
       const atOnce = [...list]

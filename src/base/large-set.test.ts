@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LargeSet } from './large-set.ts'
 
-test('a set of several shards behaves like one Set', () => {
-  fc.assert(
+test('a set of several shards behaves like one Set', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), fc.nat(12)), { size: 'medium' }), (steps) => {
       const [set, model] = [new LargeSet<number>(3), new Set<number>()]
       for (const [add, value] of steps) {

@@ -22,7 +22,7 @@ function checkEndpoint(): never {
 
 const chunks: Buffer[] = []
 const socket = process.getBuiltinModule('node:net').connect(healthSocketAddress())
-socket.on('data', (chunk) => chunks.push(chunk))
+socket.on('data', (chunk: Buffer) => chunks.push(chunk))
 socket.on('end', () => report(Buffer.concat(chunks).toString()))
 socket.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'ECONNREFUSED') throw error

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { constants, createServer } from 'node:http2'
+import { constants, createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
@@ -63,7 +63,7 @@ test('a write that an overloaded member did not admit is retried', async () => {
 test('a write is repeated if its stream is refused, however much of it has been sent', async (t) => {
   const server = createServer()
   let streams = 0
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     stream.on('error', () => stream.destroy())
     if (streams++ % 2 === 0) return stream.close(constants.NGHTTP2_REFUSED_STREAM)
     stream.resume().on('end', () => {

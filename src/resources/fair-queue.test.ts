@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FairQueue } from './fair-queue.ts'
 
 const connections = [{}, {}, {}]
@@ -52,13 +52,13 @@ test('the connections of one client take turns', () => {
   assert.deepEqual(take(queue, 5), ['a1', 'b1', 'a2', 'b2', 'a3'])
 })
 
-test('every item leaves exactly once, and the items of a connection keep their order', () => {
+test('every item leaves exactly once, and the items of a connection keep their order', async () => {
   const step = fc.oneof(
     fc.record({ push: fc.tuple(fc.nat(3), fc.nat(2)) }),
     fc.record({ shift: fc.nat(1000) }),
     fc.record({ remove: fc.integer({ min: 2, max: 5 }) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const queue = new FairQueue<{ lane: string; serial: number }>(100)
       let model: { lane: string; serial: number }[] = []

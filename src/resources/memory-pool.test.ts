@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ManualLoop } from '../../test/support/fakes/event-loop.ts'
 import { BrokenInvariant } from '../base/assert.ts'
 import type { Client } from './clients.ts'
@@ -137,14 +137,14 @@ test('a negative reservation breaks an invariant', () => {
   assert.throws(() => scene().hold(connect('a'), -1), BrokenInvariant)
 })
 
-test('the totals are the sums of the open reservations, and no waiter that has room is left', () => {
+test('the totals are the sums of the open reservations, and no waiter that has room is left', async () => {
   const step = fc.tuple(
     fc.constantFrom('reserve', 'request', 'resize', 'release'),
     fc.constantFrom('a', 'b'),
     fc.constantFrom(...memoryUses),
     fc.nat(50 * MiB),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30 }), (steps) => {
       const { loop, pool } = scene()
       const all: { client: Client; use: MemoryUse; bytes: number; state: string; reservation: Reservation }[] = []

@@ -4,7 +4,7 @@
  */
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AuthService } from '../../src/generated/etcdserverpb/auth.ts'
 import { AlarmAction, DowngradeAction } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { methods } from '../support/client.ts'
@@ -24,7 +24,7 @@ export interface FuzzClusterOptions {
 export async function fuzzCluster({ rounds, callsARound, seed, say }: FuzzClusterOptions): Promise<void> {
   await using cluster = await startCluster({ args: ['--bcrypt-cost=4'] })
   for (let round = 0; round < rounds; round++) {
-    const calls = fc.sample(fuzzedCall(), { numRuns: callsARound, seed: (seed + round) % 2 ** 31 })
+    const calls = await fc.sample(fuzzedCall(), { numRuns: callsARound, seed: (seed + round) % 2 ** 31 })
     const outcomes = await Promise.allSettled(
       calls.map((call, i) => doCall(cluster.member(i % cluster.members.length).client.grpc, call)),
     )

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { services } from '../../src/generated/services.ts'
 import { TestClient } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
@@ -25,7 +25,7 @@ test('a member responds to all fuzzed calls, stays up and leaks nothing after it
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4'] })
   using client = new TestClient(server.endpoint)
   await fc.assert(
-    fc.asyncProperty(fc.array(fuzzedCall(), { minLength: 20, maxLength: 20 }), async (calls) => {
+    fc.property(fc.array(fuzzedCall(), { minLength: 20, maxLength: 20 }), async (calls) => {
       await Promise.all(calls.map((call) => doCall(client.grpc, call)))
     }),
     // Do not shrink, because the member's state has changed since the failure.

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import * as grpc from '@grpc/grpc-js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Code } from '../../src/base/errors.ts'
 import { type FuzzedMethod, fuzzedMethods } from '../support/rpc/rpc-messages.ts'
 

@@ -22,7 +22,7 @@ const directory = findEtcdScenarios()
 if (directory === undefined) test("etcd's Raft scenarios", { skip: 'run npm run tools -- raft-scenarios' })
 else {
   for (const [kind, run] of Object.entries(runners)) {
-    const paths = scenarioFiles(join(directory, kind)).filter((path) => !usesLeaseReads(path))
+    const paths: string[] = scenarioFiles(join(directory, kind)).filter((path) => !usesLeaseReads(path))
     assert.ok(paths.length > 0, `${directory} has no ${kind}/*.txt`)
     for (const path of paths) test(`scenario ${kind}/${basename(path)}`, () => assert.equal(run(path).join('\n'), ''))
   }

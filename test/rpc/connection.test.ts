@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   KvService,
   PutRequest,
@@ -164,8 +164,8 @@ const anyHeaders = fc.array(
   { maxLength: 60 },
 )
 
-test('a cached header block gives the same result as decoding it', () => {
-  fc.assert(
+test('a cached header block gives the same result as decoding it', async () => {
+  await fc.assert(
     fc.property(anyHeaders, (requests) => {
       const encoder = new HpackEncoder()
       const reader = new HeaderReader(1 << 16)
@@ -190,8 +190,8 @@ const windowSteps = fc.array(
   { maxLength: 30 },
 )
 
-test('a body never exceeds the flow control windows, and arrives completely once they open', () => {
-  fc.assert(
+test('a body never exceeds the flow control windows, and arrives completely once they open', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 300_000 }), windowSteps, (bytes, steps) => {
       const { raw } = opened()
       let [connectionWindow, streamWindow, initial] = [65_535, 65_535, 65_535]

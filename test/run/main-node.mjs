@@ -1,4 +1,4 @@
-/** Prints the directory with the Node.js and npm that run the full suite, for `.ci/run` to put first on the PATH. */
+/** Prints the directory with the Node.js and npm that run the tests, for `.ci/run` to put first on the PATH. */
 import { fetchNode, mainRelease } from '../support/node-releases.mjs'
 
 console.log(fetchNode(mainRelease))

@@ -217,7 +217,6 @@ export const stages = {
     tests: ['test/rpc/h2spec.test.ts', 'test/rpc/interop.test.ts'],
     tools: ['rpc-suites'],
   },
-  node: { summary: 'the shorter suite on each supported Node.js', nightly: true, commands: ['suite -- node'] },
   mutants: {
     summary: 'injected bugs that the tests and simulations must find',
     nightly: true,

@@ -72,10 +72,15 @@ test('a failure in the first stage stops the run', (t) => {
 })
 
 test('a tool that fails to install fails its nightly stage, and the next stage still runs', (t) => {
-  assert.deepEqual(runStages(t, ['interop', 'node'], '[ "$3" != tools ]'), {
+  assert.deepEqual(runStages(t, ['interop', 'mutants'], '[ "$3" != tools ]'), {
     status: 1,
-    calls: ['run --silent tools -- rpc-suites', 'run --silent suite -- node'],
-    lastLine: '1 passed, 1 failed, 0 skipped',
+    calls: [
+      'run --silent tools -- rpc-suites',
+      'run --silent suite -- mutants',
+      'run --silent sim -- mutants',
+      'run --silent sim -- replica --mutants',
+    ],
+    lastLine: '3 passed, 1 failed, 0 skipped',
   })
 })
 

@@ -36,7 +36,7 @@ export async function compileModule(path, text) {
   const { code, map } = await transform(text, {
     loader: 'ts',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     define: {
       'import.meta.url': JSON.stringify(url),
       'import.meta.filename': JSON.stringify(path),

@@ -4,5 +4,4 @@ export interface NodeRelease {
 }
 
 export const mainRelease: NodeRelease
-export const supportedReleases: readonly NodeRelease[]
 export function fetchNode(release: NodeRelease, platform?: string): string

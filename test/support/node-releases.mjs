@@ -1,5 +1,5 @@
 /**
- * The Node.js releases that CI tests, each with its npm. They are downloaded from the npm registry once, and unpacked into the user's cache
+ * The Node.js release that CI tests, with its npm. Both are downloaded from the npm registry once, and unpacked into the user's cache
  * directory in the layout of an official archive (`bin`, `include`, `lib/node_modules/npm`).
  */
 import { execFileSync } from 'node:child_process'
@@ -7,16 +7,8 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, syml
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 
-/** The release that runs the full suite. The image uses the same release line. */
-export const mainRelease = { node: '24.24.0', npm: '11.21.3' }
-
-/** The oldest supported release of each line. These run the shorter suite, and `engines` in package.json names exactly these. */
-export const supportedReleases = [
-  { node: '20.19.0', npm: '10.8.2' },
-  { node: '22.22.0', npm: '10.9.4' },
-  { node: '24.16.0', npm: '11.13.0' },
-  { node: '26.15.1', npm: '11.21.3' },
-]
+/** The oldest release that `engines` in package.json allows. The image uses the same release line. */
+export const mainRelease = { node: '26.15.1', npm: '11.21.3' }
 
 const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'keelson')
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { crc32c } from '../../base/crc32c.ts'
 import { encodeNumberFrame, FrameError, FrameKind, FrameReader, frameHeaderBytes, sealFrame } from './frame.ts'
 
@@ -33,10 +33,10 @@ test('a frame consists of length, checksum, kind and body', () => {
   assert.equal(frame.toString('latin1', 8), '\x01AB')
 })
 
-test('frames round-trip regardless of how the stream is split into chunks', () => {
+test('frames round-trip regardless of how the stream is split into chunks', async () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 12 })
   const cuts = fc.array(fc.nat(2000), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, cuts, (given, at) => {
       const bytes = Buffer.concat(given.map((body) => frameOf(body)))
       const want = given.map((body) => ({ kind: FrameKind.message, body: Buffer.from(body).toString('hex') }))
@@ -47,9 +47,9 @@ test('frames round-trip regardless of how the stream is split into chunks', () =
   )
 })
 
-test('any flipped bit is detected, at the latest when the connection closes', () => {
+test('any flipped bit is detected, at the latest when the connection closes', async () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 30 }), { minLength: 1, maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.nat(), fc.nat(7), (bodies, where, bit) => {
       const bytes = Buffer.concat(bodies.map((body) => frameOf(body)))
       const at = where % bytes.length

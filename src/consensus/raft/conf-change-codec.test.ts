@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeConfChange, encodeConfChange, MalformedConfChange, tryDecodeConfChange } from './conf-change-codec.ts'
 import type { ConfChangeV1, ConfChangeV2 } from './conf-state.ts'
 import { type EntryType, noData } from './entry.ts'
@@ -14,8 +14,8 @@ const changes = fc.array(fc.record({ type, nodeId: id }, plain), { maxLength: 8 
 const transition = fc.constantFrom('auto', 'jointImplicit', 'jointExplicit')
 const v2: fc.Arbitrary<ConfChangeV2> = fc.record({ transition, changes, context }, plain)
 
-test('v1 and v2 config changes round-trip', () => {
-  fc.assert(
+test('v1 and v2 config changes round-trip', async () => {
+  await fc.assert(
     fc.property(fc.oneof(v1, v2), (change) => {
       const entry = encodeConfChange(change)
       assert.equal(entry.type, 'changes' in change ? 'confChangeV2' : 'confChange')
@@ -49,9 +49,9 @@ for (const { name, type, bytes } of malformed) {
   })
 }
 
-test('arbitrary bytes either decode to a change or are rejected as malformed', () => {
+test('arbitrary bytes either decode to a change or are rejected as malformed', async () => {
   const entryType = fc.constantFrom<EntryType>('confChange', 'confChangeV2')
-  fc.assert(
+  await fc.assert(
     fc.property(entryType, fc.uint8Array({ maxLength: 64 }), (type, bytes) => {
       const change = tryDecodeConfChange({ type, data: Buffer.from(bytes) })
       if (change instanceof MalformedConfChange || bytes.length === 0) return

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { type ConfChangeSingle, type ConfChangeType, type ConfState, emptyConfState } from './conf-state.ts'
 import { type ChangeResult, Configuration } from './configuration.ts'
@@ -111,16 +111,16 @@ function walk(acts: readonly Act[], visit: (before: Configuration, after: Config
   }
 }
 
-test('every reachable configuration is rebuilt from its stored form', () => {
-  fc.assert(
+test('every reachable configuration is rebuilt from its stored form', async () => {
+  await fc.assert(
     fc.property(fc.array(act, { maxLength: 12 }), (acts) => {
       walk(acts, (_, config) => assert.deepEqual(Configuration.from(config.toConfState()), config))
     }),
   )
 })
 
-test('the quorums of consecutive configurations always intersect', () => {
-  fc.assert(
+test('the quorums of consecutive configurations always intersect', async () => {
+  await fc.assert(
     fc.property(fc.array(act, { maxLength: 8 }), (acts) => {
       walk(acts, (before, after) => {
         const others = quorums(after)

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { type Entry, entryBytes } from './entry.ts'
 import { EntryRun } from './entry-run.ts'
 
 const entry = (index: number, term = 1): Entry => ({ term, index, type: 'normal', data: Buffer.from('x') })
 
-test('a run behaves like an array under appends, replacements and truncations', () => {
+test('a run behaves like an array under appends, replacements and truncations', async () => {
   const action = fc.record({ isDrop: fc.boolean(), back: fc.nat(8), count: fc.integer({ min: 1, max: 9 }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 30 }), (actions) => {
       const run = new EntryRun({ index: 0, term: 0 })
       let all: Entry[] = []

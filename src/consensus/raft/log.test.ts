@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { type Entry, totalEntryBytes } from './entry.ts'
 import { Log } from './log.ts'
@@ -111,8 +111,8 @@ test('lastPossiblyShared returns term 0 for a compacted index', () => {
 /** The terms of a log, which never decrease. */
 const growing = fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 30 }).map((list) => list.sort((a, b) => a - b))
 
-test('lastPossiblyShared matches a linear search from the end', () => {
-  fc.assert(
+test('lastPossiblyShared matches a linear search from the end', async () => {
+  await fc.assert(
     fc.property(growing, fc.nat(40), fc.nat(40), fc.nat(30), (list, index, term, stable) => {
       const log = logOf(list, Math.min(stable, list.length))
       let want = { term: 0, index }

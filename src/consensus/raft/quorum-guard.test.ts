@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { majoritySize } from './quorum.ts'
 import {
   checkLearnerCaughtUp,
@@ -78,9 +78,9 @@ test('a learner can be promoted when it is steadily connected, has little lag, a
   assert.equal(isActive({ steady: true, match: 0 }, 10_001), false)
 })
 
-test('every change that the guard allows has a quorum before and after', () => {
+test('every change that the guard allows has a quorum before and after', async () => {
   const cluster = fc.array(fc.boolean(), { minLength: 1, maxLength: 11 })
-  fc.assert(
+  await fc.assert(
     fc.property(cluster, fc.nat(10), (alive, pick) => {
       const voters = alive.map((_, i) => BigInt(i + 1))
       const active = new Set(voters.filter((_, i) => alive[i]))

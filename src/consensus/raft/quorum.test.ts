@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isQuorum, majoritySize, pollOutcome, reachedByQuorum, type VoterSets } from './quorum.ts'
 
 const id = fc.bigInt(1n, 8n)
@@ -34,8 +34,8 @@ test('a quorum of another size is needed in each set', () => {
   assert.equal(isQuorum(joint, withoutFour, everyone), false)
 })
 
-test('reachedByQuorum returns the highest number that any quorum has reached', () => {
-  fc.assert(
+test('reachedByQuorum returns the highest number that any quorum has reached', async () => {
+  await fc.assert(
     fc.property(sets, values(fc.nat({ max: 20 })), (voters, reached) => {
       const reachedBy = (voter: bigint) => reached.get(voter) ?? 0
       const byQuorum = quorums(voters).map((quorum) => Math.min(...quorum.map(reachedBy)))
@@ -44,8 +44,8 @@ test('reachedByQuorum returns the highest number that any quorum has reached', (
   )
 })
 
-test('a poll is won once a quorum has agreed, and lost once none can', () => {
-  fc.assert(
+test('a poll is won once a quorum has agreed, and lost once none can', async () => {
+  await fc.assert(
     fc.property(sets, values(fc.boolean()), (voters, responses) => {
       const all = quorums(voters)
       const isWon = all.some((quorum) => quorum.every((voter) => responses.get(voter) === true))

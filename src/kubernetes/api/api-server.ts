@@ -64,7 +64,7 @@ export class ApiServer {
       return new ResponseContext(
         response.statusCode ?? 0,
         { 'content-type': response.headers['content-type'] ?? '' },
-        { text: async () => bytes.toString(), binary: async () => bytes },
+        { text: async () => bytes.toString(), binary: async () => bytes, stream: () => ReadableStream.from([bytes]) },
       )
     }
     return new Client(

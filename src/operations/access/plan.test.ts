@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AccessCluster } from '../../../test/support/fakes/access-cluster.ts'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { applyPlan } from './apply.ts'
@@ -243,7 +243,7 @@ test('after any interrupted changes, one pass gives the state of a new cluster, 
     )
   const history = fc.array(fc.tuple(declarations, fc.integer({ min: 2, max: 40 })), { maxLength: 3 })
   await fc.assert(
-    fc.asyncProperty(history, declarations, async (earlier, last) => {
+    fc.property(history, declarations, async (earlier, last) => {
       const [cluster, fresh] = [withHandMade(), withHandMade()]
       for (const [declared, commandsMax] of earlier) await prepare(cluster, declared).apply(commandsMax)
       await apply(cluster, last)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mergeOutages, OutageTracker, staleMsMax } from './outages.ts'
 
 test('a late confirmation does not replace a newer one', () => {
@@ -26,9 +26,9 @@ test('a confirmation of keys says nothing about users', () => {
   ])
 })
 
-test('merged outages cover the same times and revisions, and do not overlap', () => {
+test('merged outages cover the same times and revisions, and do not overlap', async () => {
   const outageOf = (from: number, to: number) => ({ fromMs: from, toMs: to, fromRevision: from, toRevision: to })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(30), fc.nat(10))), (spans) => {
       const outages = spans.map(([from, length]) => outageOf(from, from + length))
       const merged = mergeOutages(outages)

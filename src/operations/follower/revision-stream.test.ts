@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RequestError } from '../../base/errors.ts'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import { KeyValue } from '../../generated/mvccpb/kv.ts'
@@ -35,7 +35,7 @@ test('revisions are returned complete, wherever the fragments end', async () => 
   // Each event says what precedes it: nothing, the end of a fragment, or also a response without events.
   const events = fc.array(fc.constantFrom('none', 'end', 'progress'), { minLength: 1, maxLength: 4 })
   await fc.assert(
-    fc.asyncProperty(fc.array(events, { minLength: 1 }), async (revisions) => {
+    fc.property(fc.array(events, { minLength: 1 }), async (revisions) => {
       const script: WatchResponse[] = []
       const unsent: number[] = []
       for (const { revision, cut } of revisions.flatMap((cuts, i) => cuts.map((cut) => ({ revision: i + 2, cut })))) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeText } from './bytes.ts'
 import { findFormat } from './documents.ts'
 import { checkJsonSize, JsonParser } from './json-parser.ts'
@@ -111,7 +111,7 @@ test('flattening joins names and list indexes with slashes', () => {
   assert.throws(() => read('a/b: c\na: {b: d}', { flatten: true }), /Line 2, column 8: "a\/b" is repeated/)
 })
 
-test('the JSON parser accepts exactly the texts that JSON.parse accepts', () => {
+test('the JSON parser accepts exactly the texts that JSON.parse accepts', async () => {
   const accepts = (parse: () => unknown): boolean => {
     try {
       parse()
@@ -121,7 +121,7 @@ test('the JSON parser accepts exactly the texts that JSON.parse accepts', () => 
     }
   }
   const insertion = fc.constantFrom('', ...'{}[]",:\\0-.eu \n\t\0')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), fc.nat(), insertion, fc.nat(1), (json, position, inserted, removed) => {
       const at = position % json.length
       const text = json.slice(0, at) + inserted + json.slice(at + removed)
@@ -158,12 +158,12 @@ test('a mapping that could be one entry or several keys is rejected', () => {
   assert.equal(readKeyFile(file, { flatten: true }).length, 3)
 })
 
-test('the size check of JSON counts exactly the fields and list items', () => {
+test('the size check of JSON counts exactly the fields and list items', async () => {
   const count = (value: unknown): number =>
     typeof value === 'object' && value !== null
       ? Object.values(value).reduce((sum: number, each) => sum + 1 + count(each), 0)
       : 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.nat(2), (value, indent) => {
       const text = JSON.stringify([value], null, indent)
       checkJsonSize(text, count([value]))

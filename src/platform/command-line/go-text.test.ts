@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatByteSize } from '../../base/format-size.ts'
 import { escapedHex, formatLeaseId, parseInt64, parseLeaseId, parseMemberId, quote, unquote } from './go-text.ts'
 
@@ -16,8 +16,8 @@ const quoted = [
 
 for (const { name, bytes, want } of quoted) test(`quote: ${name}`, () => assert.equal(quote(bytes), want))
 
-test('unquote reverses quote for any bytes', () => {
-  fc.assert(
+test('unquote reverses quote for any bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       assert.deepEqual(unquote(quote(bytes).slice(1, -1)), Buffer.from(bytes))
     }),

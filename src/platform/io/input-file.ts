@@ -33,7 +33,7 @@ function readFileOrPipe(path: string, bytesMax: number): Buffer {
   const stats = statSync(path, { throwIfNoEntry: !pipesRead.has(path) })
   if (stats?.isDirectory()) throw new Error('it is a directory: give the path of a file')
   if (stats?.isFile()) {
-    checkInputSize(stats.size, bytesMax)
+    checkInputSize(Number(stats.size), bytesMax)
     return readPath(path, bytesMax)
   }
   const outcome = pipesRead.get(path) ?? readPipe(path, bytesMax)
@@ -97,7 +97,7 @@ function readPath(path: string, bytesMax: number): Buffer {
 function readToEnd(descriptor: number, bytesMax: number): Buffer {
   const scratch = Buffer.allocUnsafe(chunkBytes)
   const chunks: Buffer[] = []
-  for (let bytes = 0; ; ) {
+  for (let bytes = 0; ;) {
     const length = readBlocking(descriptor, scratch)
     if (length === 0) return Buffer.concat(chunks)
     bytes += length

@@ -6,7 +6,8 @@
  */
 import * as api from '@opentelemetry/api'
 import { millisToHrTime } from '@opentelemetry/core'
-import { tracing } from '@opentelemetry/sdk-node'
+import { NodeSDK, type NodeSDKConfiguration } from '@opentelemetry/sdk-node'
+import { AlwaysOnSampler } from '@opentelemetry/sdk-trace'
 import type { Attributes, SpanKind } from './tracing.ts'
 
 export interface SpanEvent {
@@ -42,7 +43,7 @@ const groupSpans = 256
 const groupDelayMs = 1_000
 
 export class EndedSpans {
-  readonly #provider: tracing.BasicTracerProvider
+  readonly #sdk: NodeSDK
   readonly #tracer: api.Tracer
   readonly #group: EndedSpan[] = []
   #timer: NodeJS.Timeout | undefined
@@ -51,14 +52,25 @@ export class EndedSpans {
   /** The offset from the monotonic clock to the wall clock. */
   #originMs = performance.timeOrigin
 
-  constructor(config: Pick<tracing.TracerConfig, 'resource' | 'spanProcessors'>) {
-    // `NodeSDK` would register a global provider, which conflicts with that of a program that embeds the server.
-    this.#provider = new tracing.BasicTracerProvider({
+  constructor(config: Pick<NodeSDKConfiguration, 'resource' | 'spanProcessors'>) {
+    // With this variable, the SDK would replace the logger of `sdk-log.ts` by one that prints plain text.
+    delete process.env['OTEL_LOG_LEVEL']
+    this.#sdk = new NodeSDK({
       ...config,
-      sampler: new tracing.AlwaysOnSampler(),
+      sampler: new AlwaysOnSampler(),
       idGenerator: { generateTraceId: () => this.#current.traceId, generateSpanId: () => this.#current.spanId },
+      // By default, the SDK would also export metrics and logs, and track the context of every promise.
+      autoDetectResources: false,
+      metricReaders: [],
+      logRecordProcessors: [],
+      textMapPropagator: null,
+      // @ts-expect-error The SDK documents null as "none", but its types omit that.
+      contextManager: null,
     })
-    this.#tracer = this.#provider.getTracer('keelson')
+    this.#sdk.start()
+    this.#tracer = api.trace.getTracer('keelson')
+    // Unregisters the provider. A library's spans would get the IDs of `#current`.
+    api.trace.disable()
   }
 
   add(span: EndedSpan): void {
@@ -69,7 +81,7 @@ export class EndedSpans {
   /** Exports the remaining spans. */
   shutdown(): Promise<void> {
     this.#recordGroup()
-    return this.#provider.shutdown()
+    return this.#sdk.shutdown()
   }
 
   #recordGroup(): void {

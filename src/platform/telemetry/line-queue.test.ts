@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { LineQueue, retryDelayMs } from './line-queue.ts'
 
 test('every line is written once and in order, however pushes, writes and failures interleave', async () => {
   const steps = fc.array(fc.constantFrom('short', 'long', 'wait', 'succeed', 'fail'), { minLength: 15 })
   await fc.assert(
-    fc.asyncProperty(steps, async (drawn) => {
+    fc.property(steps, async (drawn) => {
       const clock = new SimulatedClock()
       const writes: { succeed(): void; fail(): void }[] = []
       const pushed: string[] = []

@@ -1,5 +1,6 @@
 /** Assembles the OpenTelemetry SDK's tracer provider. This module is loaded only when tracing is enabled. */
-import { resources, tracing } from '@opentelemetry/sdk-node'
+import * as resources from '@opentelemetry/resources'
+import { BatchSpanProcessor, type BatchSpanProcessorOptions } from '@opentelemetry/sdk-trace'
 import { realClock, sleep } from '../io/clock.ts'
 import { EndedSpans } from './ended-spans.ts'
 import type { Logger } from './log.ts'
@@ -14,10 +15,12 @@ import type { Tracing, TracingOptions } from './tracing.ts'
  * A batch is encoded on the event loop in one step, so a larger batch would delay requests. A partial batch waits for
  * the SDK's default of 5 seconds, because each export has a fixed cost.
  */
-function readBatching(): tracing.BufferConfig {
+function readBatching(): Omit<BatchSpanProcessorOptions, 'exporter'> {
   return {
     maxQueueSize: readVariable('OTEL_BSP_MAX_QUEUE_SIZE', positiveInteger) ?? 8_192,
     maxExportBatchSize: readVariable('OTEL_BSP_MAX_EXPORT_BATCH_SIZE', positiveInteger) ?? 512,
+    scheduledDelayMillis: readVariable('OTEL_BSP_SCHEDULE_DELAY', positiveInteger) ?? 5_000,
+    exportTimeoutMillis: readVariable('OTEL_BSP_EXPORT_TIMEOUT', positiveInteger) ?? 30_000,
   }
 }
 
@@ -34,7 +37,7 @@ export async function startProvider(
   const exporter = createSpanExporter(options.endpoint)
   const ended = new EndedSpans({
     resource: await detectResource(options),
-    spanProcessors: [new tracing.BatchSpanProcessor(exporter, readBatching())],
+    spanProcessors: [new BatchSpanProcessor({ exporter, ...readBatching() })],
   })
   const close = async (): Promise<void> => {
     const closed = new AbortController()

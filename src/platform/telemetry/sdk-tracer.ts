@@ -7,11 +7,11 @@
  */
 import { ROOT_CONTEXT, type SpanContext, TraceFlags } from '@opentelemetry/api'
 import { parseTraceParent, TraceState } from '@opentelemetry/core'
-import { tracing } from '@opentelemetry/sdk-node'
+import { RandomIdGenerator, SamplingDecision, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace'
 import type { EndedSpan, EndedSpans, SpanEvent } from './ended-spans.ts'
 import type { Attributes, RootOptions, Span, SpanKind, SpanOptions, SpanParent, Tracer } from './tracing.ts'
 
-const randomIds = new tracing.RandomIdGenerator()
+const randomIds = new RandomIdGenerator()
 
 export interface Sampling {
   /** The share of traces to sample, from 0 to 1. */
@@ -21,11 +21,11 @@ export interface Sampling {
 }
 
 export function createTracer(ended: EndedSpans, { ratio, followsCaller }: Sampling): Tracer {
-  const byTraceId = new tracing.TraceIdRatioBasedSampler(ratio)
+  const byTraceId = new TraceIdRatioBasedSampler(ratio)
   const isSampled = ({ traceId, traceFlags }: SpanContext): boolean =>
     followsCaller
       ? (traceFlags & TraceFlags.SAMPLED) !== 0
-      : byTraceId.shouldSample(ROOT_CONTEXT, traceId).decision === tracing.SamplingDecision.RECORD_AND_SAMPLED
+      : byTraceId.shouldSample(ROOT_CONTEXT, traceId).decision === SamplingDecision.RECORD_AND_SAMPLED
   return {
     // Runs for every request, and almost always returns undefined.
     start: (name, options: RootOptions = {}) => {

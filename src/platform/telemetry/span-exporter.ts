@@ -10,7 +10,7 @@
 import '@grpc/grpc-js'
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
-import type { tracing } from '@opentelemetry/sdk-node'
+import type { SpanExporter } from '@opentelemetry/sdk-trace'
 import { completeUrl, isLoopback, localhost, stripBrackets } from '../../base/address.ts'
 import { oneOf, readVariable, trueOrFalse, type VariableType } from './otel-variables.ts'
 
@@ -26,7 +26,7 @@ function readOtlpVariable<T>(name: string, type: VariableType<T>): T | undefined
  * @param address the collector's `host:port`, unless a variable names an endpoint
  * @throws Error if the address or a header is invalid
  */
-export function createSpanExporter(address: string): tracing.SpanExporter {
+export function createSpanExporter(address: string): SpanExporter {
   const insecure = readOtlpVariable('INSECURE', trueOrFalse)
   // The flag's address has no scheme, so use TLS if certificates are configured.
   const wantsTls = insecure === undefined ? hasCertificates() : insecure === 'false'

@@ -233,7 +233,7 @@ test("a variable that enables TLS also applies to the flag's address", async () 
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const first = new Promise<number | undefined>((resolve) => {
     server.on('connection', (socket) => {
-      socket.once('data', (bytes) => {
+      socket.once('data', (bytes: Buffer) => {
         resolve(bytes[0])
         socket.destroy()
       })

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TrafficWindow, windowSeconds } from './traffic-window.ts'
 
-test('the totals cover the last ten seconds, and the second before them fades out', () => {
+test('the totals cover the last ten seconds, and the second before them fades out', async () => {
   const step = fc.record({ gap: fc.oneof(fc.nat(2), fc.nat(13)), bytes: fc.nat(1_000), isRequest: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 10 }), (steps) => {
       const window = new TrafficWindow(0)
       const requests: { second: number; bytes: number }[] = []

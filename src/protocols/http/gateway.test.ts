@@ -4,7 +4,7 @@ import { EventEmitter, once } from 'node:events'
 import { type ClientRequest, createServer, type IncomingMessage, request as sendRequest } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
 import { fakeRowPlan } from '../../../test/support/fakes/row-plan.ts'
 import { RequestError } from '../../base/errors.ts'
@@ -361,7 +361,7 @@ test('a failed stream reports the error in its last line, and in the status if t
   assert.equal(torn.status, 400)
 })
 
-test('JsonSplitter: yields the same objects for any chunk boundaries', () => {
+test('JsonSplitter: yields the same objects for any chunk boundaries', async () => {
   const objects = fc.array(fc.dictionary(fc.string(), fc.oneof(fc.string(), fc.constant({ a: '}{"\\' }), fc.integer())))
   const property = fc.property(objects, fc.array(fc.nat({ max: 20 })), (values, cuts) => {
     const bytes = Buffer.from(values.map((value) => JSON.stringify(value)).join(' \n'))
@@ -379,7 +379,7 @@ test('JsonSplitter: yields the same objects for any chunk boundaries', () => {
       JSON.parse(JSON.stringify(values)),
     )
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('JsonSplitter: strips a UTF-8 BOM for any chunk boundaries', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RangeResponse, TxnResponse, type TxnResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import { lazyLists } from '../../generated/runtime/codec.ts'
 import { chunkedJson, jsonFragments } from './json-text.ts'
@@ -16,8 +16,8 @@ const txn: fc.Memo<TxnResponseInit> = fc.memo((levels) => {
   return fc.record({ succeeded: fc.boolean(), responses: fc.array(response, { maxLength: 4 }) })
 })
 
-test('a response serialized in pieces equals the one serialized at once', () => {
-  fc.assert(
+test('a response serialized in pieces equals the one serialized at once', async () => {
+  await fc.assert(
     fc.property(txn(3), (answer) => {
       const fragments = [...jsonFragments({ result: TxnResponse.toJson(answer, lazyLists) })]
       assert.equal(fragments.join(''), JSON.stringify({ result: TxnResponse.toJson(answer) }))
@@ -28,7 +28,7 @@ test('a response serialized in pieces equals the one serialized at once', () => 
 test('a chunked response with asynchronous chunks equals the one serialized at once', async () => {
   const parts = fc.array(fc.record({ kvs, late: fc.boolean() }), { minLength: 1 })
   await fc.assert(
-    fc.asyncProperty(parts, async ([first, ...rest]) => {
+    fc.property(parts, async ([first, ...rest]) => {
       const about = { header: { revision: 7 }, more: true, count: 5 }
       const begun = [{ key: 'first', value: Buffer.from('v') }, ...(first?.kvs ?? [])]
       const left = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { formatGoDuration, parseDuration, parseInteger } from '../../platform/command-line/go-values.ts'
 import { editDistance, suggestName } from '../../platform/command-line/suggest-name.ts'
 import { configurationPage } from './configuration-page.ts'
@@ -54,16 +54,16 @@ for (const text of ['', '-', '5', 's', '1x', '1s2', '1,5s', '1 s', '1constructor
   test(`duration ${JSON.stringify(text)} is rejected`, () => assert.throws(() => parseDuration(text), /^Error: time: /))
 }
 
-test('a formatted duration parses back to the same value', () => {
-  fc.assert(
+test('a formatted duration parses back to the same value', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 1e12 }), (ms) => {
       assert.equal(Math.round(parseDuration(formatGoDuration(ms))), ms)
     }),
   )
 })
 
-test("integers parse with Go's syntax in every base", () => {
-  fc.assert(
+test("integers parse with Go's syntax in every base", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {
       const range = { min: -Number.MAX_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER }
       const sign = value < 0 ? '-' : ''
@@ -111,9 +111,9 @@ for (const [given, want] of nearestRows) {
   test(`nearest to ${given}: ${want}`, () => assert.equal(suggestName(given, Object.keys(flags)), want))
 }
 
-test('edit distance is 0 for equal strings, symmetric, and at most the longer length', () => {
+test('edit distance is 0 for equal strings, symmetric, and at most the longer length', async () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(word, word, (a, b) => {
       const distance = editDistance(a, b)
       assert.equal(distance === 0, a === b)

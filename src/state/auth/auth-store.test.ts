@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row } from '../../storage/engine/engine.ts'
@@ -304,7 +304,7 @@ function scannable(rows: readonly Row[]): Pick<Engine, 'scan'> {
 
 test('the written rows restore the whole store, with exact row counts', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(changes, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(changes, { maxLength: 40 }), async (steps) => {
       const rows = new Map<string, Row>()
       const counts = new RowCounter()
       const store = new AuthStore(counts)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { inRange, keyRange, openEnd } from '../../base/bytes.ts'
 import { type Permission, PermissionType } from '../../generated/authpb/auth.ts'
 import { Grants, isGrantable } from './grants.ts'
@@ -75,7 +75,7 @@ const words = (length: number): string[] =>
   length === 0 ? [''] : words(length - 1).flatMap((word) => ['', ...letters].map((letter) => word + letter))
 const keys = [...new Set(words(3))].filter((key) => key !== '')
 
-test('merged permissions allow a range exactly if each of its keys is allowed', () => {
+test('merged permissions allow a range exactly if each of its keys is allowed', async () => {
   const end = fc.constantFrom(...new Set(words(2).filter((word) => word !== '')))
   const range = fc
     .record({ key: end, rangeEnd: fc.oneof(fc.constant(''), fc.constant(openEnd), end) })
@@ -83,7 +83,7 @@ test('merged permissions allow a range exactly if each of its keys is allowed', 
   const permission: fc.Arbitrary<Permission> = fc
     .tuple(range, fc.constantFrom(READ, WRITE, READWRITE))
     .map(([held, permType]) => ({ ...held, permType }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(permission, { maxLength: 6 }), range, (permissions, asked) => {
       const grants = new Grants(permissions)
       for (const [access, type] of [

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { createHmac, generateKeyPairSync, type KeyPairKeyObjectResult, randomBytes } from 'node:crypto'
+import { createHmac, generateKeyPairSync, type KeyObject, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { type JwtOptions, JwtTokens } from './jwt-tokens.ts'
 
@@ -11,7 +11,7 @@ interface KeyPair {
   readonly privateKey: Buffer
 }
 
-function pem({ publicKey, privateKey }: KeyPairKeyObjectResult): KeyPair {
+function pem({ publicKey, privateKey }: Record<'publicKey' | 'privateKey', KeyObject>): KeyPair {
   return {
     publicKey: Buffer.from(publicKey.export({ type: 'spki', format: 'pem' })),
     privateKey: Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' })),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { DirectoryRecord } from '../../generated/keelson/directory.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import { findDirectory, hasMissedDirectory, mergeDirectories } from './directories.ts'
@@ -46,14 +46,14 @@ test('records are kept only for members, and only within one origin', () => {
   assert.deepEqual(membership.directories, [])
 })
 
-test('no stored records and no announcements break an assertion', () => {
+test('no stored records and no announcements break an assertion', async () => {
   const memberId = fc.bigInt(0n, 2n)
   const directoryId = fc.constantFrom('', 'a', 'b', 'adopted-a', 'adopted-b')
   const index = fc.oneof({ arbitrary: fc.nat(6), weight: 9 }, { arbitrary: fc.maxSafeNat(), weight: 1 })
   const records = fc.array(fc.record({ memberId, directoryId, index, voidedIndex: index }), { maxLength: 6 })
   const directoryAnnouncement = fc.option(fc.record({ directoryId, records }), { nil: undefined })
   const entries = fc.array(fc.record({ memberId, directoryAnnouncement, index }))
-  fc.assert(
+  await fc.assert(
     fc.property(records, entries, (stored, log) => {
       log.reduce<DirectoryRecord[]>((own, entry) => mergeDirectories(own, entry, entry.index), stored)
     }),

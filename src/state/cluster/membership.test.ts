@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hexId } from '../../base/bytes.ts'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, KeyRange, Row, WriteOp } from '../../storage/engine/engine.ts'
@@ -140,7 +140,7 @@ test('the written rows restore the same membership and row counts', async () => 
     fc.record({ kind: fc.constant('downgrade' as const), to: version }),
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { maxLength: 30 }), async (changes) => {
+    fc.property(fc.array(change, { maxLength: 30 }), async (changes) => {
       const counts = new RowCounter()
       const membership = new Membership(counts)
       membership.bootstrap(77n, [member(1n), member(1n << 63n)])

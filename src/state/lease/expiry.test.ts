@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LeaseExpiryTracker } from './expiry.ts'
 import { ExpiryHeap, type ExpiryHeapEntry } from './expiry-heap.ts'
 import type { Lease } from './leases.ts'
@@ -131,7 +131,7 @@ class Model {
   }
 }
 
-test('the lease clock matches a model that scans every lease', () => {
+test('the lease clock matches a model that scans every lease', async () => {
   const id = fc.integer({ min: 1, max: 8 })
   const step = fc.oneof(
     fc.record({ kind: fc.constant('grant' as const), id, ttl: fc.integer({ min: 1, max: 6 }) }),
@@ -140,7 +140,7 @@ test('the lease clock matches a model that scans every lease', () => {
     fc.record({ kind: fc.constant('wait' as const), ms: fc.nat(4000) }),
     fc.record({ kind: fc.constant('lead' as const), extendMs: fc.nat(2000), takesIn: fc.nat(4) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       let nowMs = 0
       const clock = primary()
@@ -191,9 +191,9 @@ test('the lease clock matches a model that scans every lease', () => {
   )
 })
 
-test('the heap stays ordered by time across pushes, moves and removals', () => {
+test('the heap stays ordered by time across pushes, moves and removals', async () => {
   const step = fc.record({ kind: fc.constantFrom('push', 'move', 'remove'), pick: fc.nat(), at: fc.nat(50) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const heap = new ExpiryHeap<ExpiryHeapEntry>()
       const entries: ExpiryHeapEntry[] = []

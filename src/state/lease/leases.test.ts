@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { Leases, minTtlSeconds, ttlSecondsMax } from './leases.ts'
@@ -85,7 +85,7 @@ test('restoring the written rows yields the same leases and row counts', async (
     seconds: fc.nat(ttlSecondsMax),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(action, { maxLength: 30 }), async (actions) => {
+    fc.property(fc.array(action, { maxLength: 30 }), async (actions) => {
       const counts = new RowCounter()
       const leases = new Leases(counts)
       const written: WriteOp[] = []

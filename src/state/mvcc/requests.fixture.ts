@@ -1,5 +1,5 @@
 /** Random requests over a small set of keys, so that they overlap. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './types/requests.ts'
 
 const keys = ['a', 'aa', 'b', 'c', 'd', 'e', '\xff', '\xff\0']

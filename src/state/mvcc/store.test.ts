@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { putOf, rangeOf, TestStore, tinySteps, yieldToLoop } from '../../../test/support/fixtures/store.ts'
 import { isFullForm } from '../../../test/support/full-form.ts'
 import { crc32c } from '../../base/crc32c.ts'
@@ -265,7 +265,7 @@ const kinds: readonly (Kind & { readonly name: string })[] = [
 ]
 for (const kind of kinds) {
   test(`the store matches its model ${kind.name}`, async () => {
-    const property = fc.asyncProperty(fc.array(command, { maxLength: 30, size: 'max' }), async (commands) => {
+    const property = fc.property(fc.array(command, { maxLength: 30, size: 'max' }), async (commands) => {
       const pair = await StoreWithModel.open(kind)
       for (const one of commands) await pair.run(one)
       await pair.finish()

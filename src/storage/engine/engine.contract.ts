@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { defined } from '../../base/assert.ts'
 import type { Engine, EngineWrite, KeyRange, Row, ScanOptions, WriteOp } from './engine.ts'
@@ -60,7 +60,7 @@ export function engineContract(name: string, openAt: OpenAt): void {
       chunkBytes: fc.constantFrom(1, 100, 65_536),
     })
     await fc.assert(
-      fc.asyncProperty(batches, fc.array(scan, { maxLength: 4 }), async (writes, scans) => {
+      fc.property(batches, fc.array(scan, { maxLength: 4 }), async (writes, scans) => {
         await using engine = await openAt(testDirectory(t))
         const model = new Map<string, Buffer>()
         for (const batch of writes) {

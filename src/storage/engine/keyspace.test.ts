@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   idKey,
   keyspace,
@@ -36,9 +36,9 @@ test('member-local key spaces are not replicated', () => {
   )
 })
 
-test("a key falls within its own space's range and no other", () => {
+test("a key falls within its own space's range and no other", async () => {
   const bytes = fc.uint8Array({ maxLength: 6 }).map((body) => Buffer.from(body))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...spaceNames), bytes, (space, body) => {
       const key = spaceKey(space, body)
       assert.equal(spaceOf(key), space)
@@ -61,14 +61,14 @@ test('a range inside a space is half-open', () => {
   assert.deepEqual(names, ['b', 'c'])
 })
 
-test("revision keys sort by revision and match etcd's after the prefix", () => {
+test("revision keys sort by revision and match etcd's after the prefix", async () => {
   assert.equal(revisionKey(2, 1).toString('hex'), '6b00000000000000025f0000000000000001')
   assert.equal(revisionKey(2, 1, true).toString('hex'), '6b00000000000000025f000000000000000174')
   const revision = fc.record(
     { main: fc.maxSafeNat(), sub: fc.maxSafeNat(), tombstone: fc.boolean() },
     { noNullPrototype: true },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(revision, revision, (a, b) => {
       const keyA = revisionKey(a.main, a.sub, a.tombstone)
       assert.deepEqual(parseRevisionKey(keyA), a)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   finishPackedRow,
   getRowNote,
@@ -15,9 +15,9 @@ import {
 const bytes = (maxLength: number, minLength = 0) =>
   fc.uint8Array({ minLength, maxLength }).map((array) => Buffer.from(array))
 
-test('a row round-trips', () => {
+test('a row round-trips', async () => {
   const sealer = new RowSealer()
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(40, 1), bytes(400), (key, value) => {
       const sealed = sealer.seal(key, value)
       assert.deepEqual({ ...unsealRow(sealed) }, { key, value })
@@ -35,9 +35,9 @@ test('a row larger than the scratch buffer, with the longest key, round-trips', 
   assert.throws(() => sealer.seal(Buffer.alloc(maxKeyBytes + 1), value), /a key fits into its row/)
 })
 
-test('adding a note leaves the key and value unchanged', () => {
+test('adding a note leaves the key and value unchanged', async () => {
   const sealer = new RowSealer()
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(40, 1), bytes(400), bytes(200), (key, value, note) => {
       const packed = Buffer.concat([value, key, Buffer.alloc(trailerBytes)])
       finishPackedRow(packed, key.length)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import { type Applied, appliedKey, decodeApplied, RowCounter, readApplied } from './applied.ts'
@@ -235,7 +235,7 @@ test('merging batches gives the same result as writing them one by one', async (
   )
   const batches = fc.array(fc.array(op, { maxLength: 5 }), { minLength: 1, maxLength: 20 })
   await fc.assert(
-    fc.asyncProperty(batches, fc.integer({ min: 1, max: 8 }), async (batches, maxOpsPerWrite) => {
+    fc.property(batches, fc.integer({ min: 1, max: 8 }), async (batches, maxOpsPerWrite) => {
       await using engine = await openMemory(testDirectory(t), realFiles)
       await using writer = new WriteBehind(engine, 0, { maxOpsPerWrite })
       const model = new Map<string, string>()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
 import { sleep } from '../../platform/io/clock.ts'
@@ -83,7 +83,7 @@ const step = fc.record({
 
 test('the history returns the entries that the log holds, after any overwrites, received snapshots and restarts', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(step, { minLength: 5, maxLength: 25 }),
       fc.constantFrom(1, 600, 3_000_000),
       async (steps, segmentBytes) => {

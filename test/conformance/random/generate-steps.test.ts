@@ -73,9 +73,9 @@ function* usedFeatures(type: DescMessage, message: object): Generator<string> {
   }
 }
 
-test('the random steps set every field of every request, with every combination of enum values', () => {
+test('the random steps set every field of every request, with every combination of enum values', async () => {
   const used = new Set<string>()
-  for (const step of generateSteps(1, 12_000)) {
+  for (const step of await generateSteps(1, 12_000)) {
     if (!('message' in step)) continue
     const name = step.does === 'watch' ? 'Watch' : step.method.name
     const method = methods.find((each) => each.name === name)

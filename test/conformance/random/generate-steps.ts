@@ -5,7 +5,7 @@
  * Requests with nondeterministic or time-dependent results are excluded: calls that block on other clients, and adding
  * voters that do not exist.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { authentication } from './draw/auth.ts'
 import { type Steps, steps, weighted } from './draw/basics.ts'
@@ -36,6 +36,6 @@ const anything = weighted<readonly Step[]>(
 )
 
 /** Generates a sequence of at least `count` steps, determined by the seed. */
-export function generateSteps(seed: number, count: number): readonly Step[] {
-  return fc.sample(anything, { seed, numRuns: count }).flat()
+export async function generateSteps(seed: number, count: number): Promise<readonly Step[]> {
+  return (await fc.sample(anything, { seed, numRuns: count })).flat()
 }

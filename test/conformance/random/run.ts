@@ -30,7 +30,7 @@ export async function compareAtRandom({ seed, stepsEach, goesOn, say }: RandomRu
   let requests = 0
   let sequences = 0
   for (; goesOn(sequences); sequences++) {
-    const steps = generateSteps(seed + sequences, stepsEach)
+    const steps = await generateSteps(seed + sequences, stepsEach)
     const difference = await pairs.compare(steps)
     requests += difference?.steps ?? steps.length
     if (difference === undefined) continue

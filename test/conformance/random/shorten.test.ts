@@ -38,8 +38,8 @@ test('a step shrinks to the fields that cause the difference', async () => {
   assert.equal(describeStep(shortest), 'KV/Txn {success: [{request: {case: "requestPut", value: {key: "a"}}}]}')
 })
 
-test('the same seed generates the same sequence', () => {
-  const text = (seed: number): string => generateSteps(seed, 200).map(describeStep).join('\n')
-  assert.equal(text(8), text(8))
-  assert.notEqual(text(8), text(9))
+test('the same seed generates the same sequence', async () => {
+  const text = async (seed: number) => (await generateSteps(seed, 200)).map(describeStep).join('\n')
+  assert.equal(await text(8), await text(8))
+  assert.notEqual(await text(8), await text(9))
 })

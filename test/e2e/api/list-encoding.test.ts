@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RangeRequest, type RangeRequestInit, RangeResponse } from '../../../src/generated/etcdserverpb/kv.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -54,7 +54,7 @@ test('lists have the bytes of the decoded path, whether rows are cached, unflush
   await client.call(methods.deleteRange, { key: keyOf(3001), rangeEnd: keyOf(3100) })
   const rawRange = { ...methods.range, response: { ...RangeResponse, decode: (bytes: Buffer) => bytes } }
 
-  const property = fc.asyncProperty(ranges, fc.nat(keyCount - keysPerTxn), async (range, changed) => {
+  const property = fc.property(ranges, fc.nat(keyCount - keysPerTxn), async (range, changed) => {
     round++
     await write(changed)
     const bytes = await client.call(rawRange, range)

@@ -36,6 +36,7 @@ function watch(client: TestClient, hasleader: string) {
 test('a watch that requires a leader can be opened during an election', async () => {
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
   const [survivor, other] = await cluster.followers()
+  assert.ok(survivor !== undefined && other !== undefined)
   const leader = await cluster.leader()
   await other.kill()
   await leader.kill()
@@ -45,7 +46,7 @@ test('a watch that requires a leader can be opened during an election', async ()
 
   await cluster.startAll()
   await eventually('somebody leads', async () => survivor.client.put('k', 'v'))
-  assert.equal((await events.next()).events[0].kv.value.toString(), 'v')
+  assert.equal((await events.next()).events[0]?.kv?.value.toString(), 'v')
 })
 
 test('without a leader, requests that need one fail immediately with hasleader and time out otherwise', async () => {

@@ -289,10 +289,10 @@ test('keelsonctl watch -i: input lines create watches and request progress', asy
   const rev = /"revision":(\d+)/.exec((await onShared(['get', 'i/1', '-w', 'json'])).stdout)?.[1] ?? ''
   child.stdin.write(`nonsense\nwatch i/ --prefix --rev=${rev}\n`)
   const seen: string[] = []
-  while (seen.length < 3) seen.push((await lines.next()).value)
+  while (seen.length < 3) seen.push((await lines.next()).value ?? '')
   assert.deepEqual(seen, ['PUT', 'i/1', 'v'])
   child.stdin.write('progress\n')
-  assert.match((await lines.next()).value, /^progress notify: \d+$/)
+  assert.match((await lines.next()).value ?? '', /^progress notify: \d+$/)
   child.stdin.end()
   assert.equal(await status, 3)
   assert.match(complaints.join(''), /Invalid command nonsense \(only support watch\)/)
@@ -426,7 +426,7 @@ test('keelsonctl lock: is held until interrupted, then the next waiter runs its 
   const holder = start(['--endpoints', shared.endpoint, 'lock', 'locks/a'])
   const ended = new Promise<number | null>((resolve) => holder.on('close', resolve))
   const lines = createInterface({ input: holder.stdout })[Symbol.asyncIterator]()
-  const key: string = (await lines.next()).value
+  const key = (await lines.next()).value ?? ''
   assert.match(key, /^locks\/a\/[0-9a-f]+$/)
   const next = onShared(['lock', 'locks/a', '--', 'sh', '-c', 'echo "$ETCD_LOCK_KEY $ETCD_LOCK_REV"; exit 7'])
   await using client = new Client({ endpoints: [shared.endpoint], dialTimeoutMs: 30_000 })
@@ -446,7 +446,7 @@ test('keelsonctl elect: leads until stopped, and a listener sees the leader', as
   const leader = start(['--endpoints', shared.endpoint, 'elect', 'elections/a', 'me'])
   const seen = createInterface({ input: listener.stdout })[Symbol.asyncIterator]()
   const led = createInterface({ input: leader.stdout })[Symbol.asyncIterator]()
-  const key: string = (await led.next()).value
+  const key = (await led.next()).value ?? ''
   assert.match(key, /^elections\/a\/[0-9a-f]+$/)
   assert.equal((await led.next()).value, 'me')
   assert.deepEqual([(await seen.next()).value, (await seen.next()).value], [key, 'me'])

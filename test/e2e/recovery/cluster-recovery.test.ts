@@ -32,8 +32,7 @@ test('a member that falls behind the log receives a snapshot, and can do so agai
     if (round === 1) await behind.start()
     else behind.resume()
     await cluster.assertConsistent()
-    const { lines } = behind.running
-    if (round === 1) assert.ok(lines.some(({ msg }) => msg === 'applied database snapshot'))
+    if (round === 1) assert.ok(behind.running.lines.some(({ msg }) => msg === 'applied database snapshot'))
   }
   // The member works normally afterwards.
   await behind.client.put('after', 'x')

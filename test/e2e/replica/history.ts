@@ -1,5 +1,5 @@
 /** Random changes to a pair of clusters of which one copies the other. Few keys and lease IDs make the changes interact. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Client } from '../../../src/client/index.ts'
 import { KvService, type RequestOpInit } from '../../../src/generated/etcdserverpb/kv.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -124,7 +124,7 @@ const expectedErrors =
 
 /** Runs `count` steps that the seed determines. */
 export async function runHistory(pair: Pair, seed: number, count: number): Promise<void> {
-  for (const [run, choice] of fc.sample(fc.tuple(anyStep, fc.nat()), { seed, numRuns: count })) {
+  for (const [run, choice] of await fc.sample(fc.tuple(anyStep, fc.nat()), { seed, numRuns: count })) {
     const client = pair.writable[choice % pair.writable.length]
     try {
       if (client !== undefined) await run(client, pair)

@@ -46,4 +46,4 @@ for (let seed = first; parentConnected && process.connected && (last === undefin
   await setImmediate()
 }
 report({ runs })
-if (process.connected) process.disconnect()
+if (process.connected) process.disconnect?.()

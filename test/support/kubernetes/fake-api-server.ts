@@ -99,7 +99,7 @@ function exec(ws: WebSocket, output: string): void {
 function forward(ws: WebSocket, port: number): void {
   const member = connect(port, '127.0.0.1')
   for (const channel of [0, 1]) ws.send(Buffer.of(channel, 0x4b, 0x09))
-  member.on('data', (chunk) => ws.send(Buffer.concat([Buffer.of(0), chunk])))
+  member.on('data', (chunk: Buffer) => ws.send(Buffer.concat([Buffer.of(0), chunk])))
   member.on('error', () => ws.terminate()).on('close', () => ws.close())
   ws.on('message', (message: Buffer) => member.write(message.subarray(1))).on('close', () => member.destroy())
 }

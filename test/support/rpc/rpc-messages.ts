@@ -5,7 +5,7 @@
  * new voters (the quorum would be lost), and the ids of running members.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../src/generated/etcdserverpb/cluster.ts'
 import { KvService } from '../../../src/generated/etcdserverpb/kv.ts'

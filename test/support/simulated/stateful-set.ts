@@ -3,7 +3,7 @@
  * invariants are asserted after every step.
  */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { majoritySize } from '../../../src/consensus/raft/quorum.ts'
 import {
   checkLearnerAddition,

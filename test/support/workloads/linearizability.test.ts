@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { checkLinearizable, type Operation } from './linearizability.ts'
 import { dropUnobserved, findRegisterViolation, type Input, type Output, register, type Value } from './register.ts'
 
@@ -146,11 +146,11 @@ function played(steps: typeof script extends fc.Arbitrary<infer T> ? T : never):
   })
 }
 
-test('linearizability: every history of a correct register passes', () => {
-  fc.assert(fc.property(script, (steps) => checkLinearizable(register, played(steps)).linearizable))
+test('linearizability: every history of a correct register passes', async () => {
+  await fc.assert(fc.property(script, (steps) => checkLinearizable(register, played(steps)).linearizable))
 })
 
-test('linearizability: dropping unobserved operations does not change the verdict', () => {
+test('linearizability: dropping unobserved operations does not change the verdict', async () => {
   const same = fc.property(script, fc.nat(39), fc.constantFrom('a', 'b', 'c'), (steps, at, value) => {
     const history = played(steps)
     const row = history[at]
@@ -159,7 +159,7 @@ test('linearizability: dropping unobserved operations does not change the verdic
     const verdict = checkLinearizable(register, history).linearizable
     assert.equal(checkLinearizable(register, dropUnobserved(history)).linearizable, verdict)
   })
-  fc.assert(same)
+  await fc.assert(same)
 })
 
 test('linearizability: hundreds of writes with unknown outcomes are checked quickly', () => {
@@ -168,11 +168,11 @@ test('linearizability: hundreds of writes with unknown outcomes are checked quic
   assert.notEqual(findRegisterViolation(history.map((row) => ({ ...row, key: 'k' }))), undefined)
 })
 
-test('linearizability: a read of a value that was never written always fails', () => {
+test('linearizability: a read of a value that was never written always fails', async () => {
   const spoiled = fc.property(script, fc.nat(), (steps, at) => {
     const history = played(steps)
     history.splice(at % (history.length + 1), 0, get(at % 400, (at % 400) + 20, 'never written'))
     return !checkLinearizable(register, history).linearizable
   })
-  fc.assert(spoiled)
+  await fc.assert(spoiled)
 })

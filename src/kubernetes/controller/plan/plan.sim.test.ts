@@ -6,14 +6,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { asWanted, disturb, disturbance, settle, World } from '../../../../test/support/simulated/stateful-set.ts'
 import type { ObservedState } from '../model/observed.ts'
 import { plan } from './plan.ts'
 
-test('under random faults the invariants hold and the membership converges', () => {
+test('under random faults the invariants hold and the membership converges', async () => {
   const run = fc.array(disturbance, { minLength: 5, maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(run, fc.integer({ min: 1, max: 7 }), (disturbances, finally_) => {
       const world = new World()
       assert.ok(
@@ -35,13 +35,13 @@ test('under random faults the invariants hold and the membership converges', () 
       )
       assert.equal(world.clusters.size, 1)
     }),
-    { numRuns: 300, includeErrorInReport: true },
+    { numRuns: 300 },
   )
 })
 
-test('damaged members keep their IDs, and scaling never removes the last intact voter', () => {
+test('damaged members keep their IDs, and scaling never removes the last intact voter', async () => {
   const damaged = fc.uniqueArray(fc.tuple(fc.nat(4), fc.nat(100)), { maxLength: 4, selector: ([slot]) => slot })
-  fc.assert(
+  await fc.assert(
     fc.property(damaged, fc.integer({ min: 1, max: 7 }), (repairs, replicas) => {
       const world = new World()
       world.replicas = 5
@@ -53,7 +53,7 @@ test('damaged members keep their IDs, and scaling never removes the last intact 
       world.replicas = replicas
       assert.ok(settle(world, 300, () => asWanted(world) && world.intactVoters.length === replicas))
     }),
-    { numRuns: 100, includeErrorInReport: true },
+    { numRuns: 100 },
   )
 })
 

@@ -1,7 +1,7 @@
 /** Simulates restores in place under the faults of `plan.sim.test.ts`, with lost quorums, and with commands that are killed or repeated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   asWanted,
   type Disturbance,
@@ -33,8 +33,8 @@ function startWorld(): World {
 const isRestored = (world: World, id: string | undefined): boolean =>
   world.restoredFrom === id && world.record?.phase === 'cluster' && asWanted(world)
 
-test('under random faults no old member runs next to a restored one, and a repeated restore finishes', () => {
-  fc.assert(
+test('under random faults no old member runs next to a restored one, and a repeated restore finishes', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 10, maxLength: 60 }), (actions) => {
       const world = startWorld()
       const saw: (ObservedState | undefined)[] = []
@@ -58,7 +58,7 @@ test('under random faults no old member runs next to a restored one, and a repea
       const id = world.requestRestore(0)
       assert.ok(id !== undefined && settle(world, 400, () => isRestored(world, id)))
     }),
-    { numRuns: 300, includeErrorInReport: true },
+    { numRuns: 300 },
   )
 })
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeTimers } from '../../../../test/support/fakes/api.ts'
 import { SearchRequest } from '../../../generated/keelson/explorer.ts'
 import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
@@ -25,7 +25,7 @@ for (const { request, same } of patterns) {
     const word = fc.string({ unit: fc.constantFrom(...'aaaaabbbbb...é'), maxLength: 2 })
     const padded = fc.tuple(word, fc.constantFrom(0, 0, 12_000, 40_000), word).map(([a, n, b]) => a + ' '.repeat(n) + b)
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(word, padded), { maxLength: 6 }), async (pairs) => {
+      fc.property(fc.array(fc.tuple(word, padded), { maxLength: 6 }), async (pairs) => {
         const batch = new KeyValueBatch()
         for (const [key, value] of pairs) batch.add(`ab${key}`, Buffer.from(value), 2, false)
         const wanted = pairs.map(([key, value], at) => ({ at, inKey: same.test(key), inValue: same.test(value) }))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeCall, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
 import { fakeRowPlan } from '../../../../test/support/fakes/row-plan.ts'
 import { RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
@@ -11,7 +11,7 @@ import { ClientRead } from './client-read.ts'
 test('the chunks of any batches add up to the whole response, and closing frees the pin and the memory', async () => {
   const batch = fc.array(fc.constantFrom(0, 10, 70_000, 140_000), { minLength: 1, maxLength: 4 })
   await fc.assert(
-    fc.asyncProperty(fc.array(batch, { minLength: 1, maxLength: 3 }), async (drawn) => {
+    fc.property(fc.array(batch, { minLength: 1, maxLength: 3 }), async (drawn) => {
       const batches = drawn.map((sizes, i) =>
         sizes.map((bytes, j) => ({
           key: `${i}/${j}`,

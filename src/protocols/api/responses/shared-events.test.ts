@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { Event as Codec, EventType } from '../../../generated/mvccpb/kv.ts'
 import type { Event } from '../../../state/mvcc/types/key-value.ts'
@@ -39,13 +39,13 @@ test('an encoded list has each event once and in order, and shares its large eve
   assert.equal(encodeEventList([large])[0], parts[1])
 })
 
-test('a list has the bytes of the codec, for any sizes, leases and types', () => {
+test('a list has the bytes of the codec, for any sizes, leases and types', async () => {
   const value = fc.constantFrom(0, 1, 8_191, 8_192, 16_384, 40_000).map((bytes) => Buffer.alloc(bytes, 'v'))
   const revision = fc.constantFrom(0, 1, 2 ** 40)
   const fields = { createRevision: revision, modRevision: revision, version: revision }
   const kv = fc.record({ key: fc.string({ minLength: 1 }), ...fields, value, lease: fc.constantFrom(0n, 7n, -1n) })
   const event = fc.record({ type: fc.constantFrom('put', 'delete'), kv, prevKv: fc.option(kv, { nil: undefined }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 4 }), (events) => {
       const expected = WatchResponse.encode({ events: toSharedEvents(events) })
       assert.ok(Buffer.concat(encodeEventList(events)).equals(expected))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeTimers } from '../../../../test/support/fakes/api.ts'
 import { Code } from '../../../base/errors.ts'
 import { parseTimeout } from '../../api/calls/grpc-timeout.ts'
@@ -22,8 +22,8 @@ for (const text of ['', 'S', '5', '5x', '123456789S', '-1S', '1.5S', ' 1S']) {
   test(`grpc-timeout ${JSON.stringify(text)} is invalid`, () => assert.ok('error' in parseTimeout(text)))
 }
 
-test('any status message round-trips through percent-encoding', () => {
-  fc.assert(
+test('any status message round-trips through percent-encoding', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => {
       const encoded = percentEncode(text)
       assert.match(encoded, /^[ -~]*$/)
@@ -36,12 +36,12 @@ test('any status message round-trips through percent-encoding', () => {
   ])
 })
 
-test('a message is reassembled from pieces without consuming the bytes after it', () => {
+test('a message is reassembled from pieces without consuming the bytes after it', async () => {
   const message = Buffer.from('a message of some length, and then more')
   const prefix = Buffer.from([0, 0, 0, 0, message.length])
   const bytes = Buffer.concat([prefix, message, Buffer.from('the next one')])
   const cuts = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 60, maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, (lengths) => {
       const partial = new PartialMessage()
       let at = 0
@@ -83,8 +83,8 @@ const plan = fc.array(
   { maxLength: 100 },
 )
 
-test('deadlines fire never early, at most two slots late, and not after removal', () => {
-  fc.assert(
+test('deadlines fire never early, at most two slots late, and not after removal', async () => {
+  await fc.assert(
     fc.property(plan, (steps) => {
       const timers = new FakeTimers()
       const deadlines = new Deadlines(timers)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { HeaderField } from './header-field.ts'
 import { HpackDecoder, HpackError } from './hpack-decoder.ts'
 import { HpackEncoder, type SentField } from './hpack-encoder.ts'
@@ -78,8 +78,8 @@ test('a header list over the limit is truncated, and the table stays in sync wit
   assert.deepEqual(decodeHex(decoder, 'be'), ['a: b'])
 })
 
-test('Huffman: any string round-trips, and its size is predicted correctly', () => {
-  fc.assert(
+test('Huffman: any string round-trips, and its size is predicted correctly', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       const text = Buffer.from(bytes).toString('latin1')
       const buffer = Buffer.alloc(huffmanSize(text) + 1)
@@ -99,8 +99,8 @@ const sentField: fc.Arbitrary<SentField> = fc.record({
 })
 const step = fc.oneof(fc.array(sentField, { maxLength: 8 }), fc.integer({ min: 0, max: 10_000 }))
 
-test("the decoder reads the encoder's output across any table changes", () => {
-  fc.assert(
+test("the decoder reads the encoder's output across any table changes", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const encoder = new HpackEncoder()
       const decoder = new HpackDecoder()

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
 import { MemoryPool } from '../../../resources/memory-pool.ts'
 import { ResponseMemory } from './response-memory.ts'
 
-test('the pool holds the unsent bytes, and each allocation once and in full while any view of it is queued', () => {
+test('the pool holds the unsent bytes, and each allocation once and in full while any view of it is queued', async () => {
   const allocations = [100, 1_000, 10_000].map((bytes) => Buffer.alloc(bytes))
   const step = fc.tuple(fc.constantFrom('queue', 'dequeue', 'unsent'), fc.constantFrom(...allocations.keys()))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20 }), (steps) => {
       const pool = new MemoryPool(1, new ManualLoop().soon)
       const memory = new ResponseMemory(pool, new Map(), () => ({ id: 'client', connection: {} }))

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import { BrokenInvariant } from '../../../base/assert.ts'
@@ -96,7 +96,7 @@ for (const [name, compare] of Object.entries(comparisons)) {
       replies: fc.array(reply, { minLength: 1, maxLength: 5 }),
       verdict: verdicts,
     })
-    const property = fc.asyncProperty(scenes, async ({ voters, replies, verdict }) => {
+    const property = fc.property(scenes, async ({ voters, replies, verdict }) => {
       let calls = 0
       const { call } = fakePeerCalls(() => {
         const next = replies[calls++ % replies.length] ?? assert.fail()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type DirectoryClaim, encodeClaim, parseClaim } from '../../../consensus/peer/directory-claim.ts'
 import { findGroundsToExit, matchClaims } from './claims.ts'
 
@@ -106,7 +106,7 @@ for (const [situation, own, peer, count, state, exits] of [
   })
 }
 
-test('no claims break an assertion', () => {
+test('no claims break an assertion', async () => {
   const id = fc.constantFrom('', 'd1', 'd2', 'adopted-1', 'adopted-2')
   const kind = fc.constantFrom('empty', 'adopted', 'restored', 'replica', 'later', '')
   const origin = fc.record({ id: fc.constantFrom('', '1', '2'), kind, timeMs: fc.oneof(fc.nat(2), fc.double()) })
@@ -121,7 +121,7 @@ test('no claims break an assertion', () => {
   })
   const pairs = fc.array(fc.record({ own: anyClaim, peer: anyClaim }), { maxLength: 4 })
   const standing = fc.record({ hasServed: fc.boolean(), hasLeader: fc.boolean(), voterCount: fc.nat(4) })
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, standing, (claims, facts) => {
       for (const each of claims) matchClaims(each)
       const mismatches = new Map(claims.map((each, i) => [BigInt(i), each]))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
@@ -29,7 +29,7 @@ test('no file, stored records or log entries break an assertion', async () => {
     publications: fc.array(fc.record({ memberId, directoryAnnouncement }), { maxLength: 6 }),
   })
   await fc.assert(
-    fc.asyncProperty(disks, async ({ file, membership, appliedIndex, publications }) => {
+    fc.property(disks, async ({ file, membership, appliedIndex, publications }) => {
       const files = new SimulatedDisk(1).start()
       const wal = '/wal'
       await files.makeDirectory(wal)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry } from '../../../consensus/raft/entry.ts'
 import { newMessage } from '../../../consensus/raft/message.ts'
 import { CatchUpAppends } from './catch-up-appends.ts'
@@ -14,9 +14,9 @@ function appendOf(index: number) {
   return newMessage({ type: 'MsgApp', to: 1n, index: index - 1, entries: [entry] })
 }
 
-test('appends wait in order while 32 MiB are unapplied, and are dropped while 128 MiB wait', () => {
+test('appends wait in order while 32 MiB are unapplied, and are dropped while 128 MiB wait', async () => {
   const steps = fc.array(fc.constantFrom('receive', 'receive', 'take', 'apply'), { minLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (drawn) => {
       const queue = new CatchUpAppends()
       const held: number[] = []

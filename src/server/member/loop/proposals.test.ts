@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Command } from '../../../generated/keelson/raft.ts'
 import { decodeCommandBody, etcdEncodedSize, readCommandTerm } from './command-prefix.ts'
 import { Proposals } from './proposals.ts'
@@ -113,14 +113,14 @@ test("a command's request is decoded with or without a leading id and term", () 
   assert.equal(decodeCommandBody(own).request?.case, 'put')
 })
 
-test('pending proposals are found in any completion order, however many ids are allocated between them', () => {
+test('pending proposals are found in any completion order, however many ids are allocated between them', async () => {
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.constant({ kind: 'wait' as const, by: 0 }) },
     { weight: 3, arbitrary: fc.record({ kind: fc.constant('take' as const), by: fc.nat() }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('ids' as const), by: fc.integer({ min: 1, max: 3000 }) }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constant('older' as const), by: fc.nat(5) }) },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const of = proposals()
       let waiting: { data: Buffer; sinceMs: number }[] = []

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type MessageType, newMessage } from '../../../consensus/raft/message.ts'
 import { RaftMessage } from '../../../generated/keelson/peer.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
@@ -77,8 +77,8 @@ const message = fc
   })
   .map(newMessage)
 
-test('a message round-trips regardless of the bytes around it', () => {
-  fc.assert(
+test('a message round-trips regardless of the bytes around it', async () => {
+  await fc.assert(
     fc.property(message, fc.nat(20), fc.nat(20), (sent, before, behind) => {
       const encoded = peerCodec.encode(sent, before)
       const buffer = Buffer.concat([encoded, Buffer.alloc(behind, 0xff)])

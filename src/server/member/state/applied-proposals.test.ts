@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   applyAndFlush,
   type Data,
@@ -42,8 +42,8 @@ function table(members = new Set([1n, 2n])): AppliedProposals {
   return applied
 }
 
-test('only the first copy of a proposal takes effect, unless its member abandoned it, in any order and across restarts', () => {
-  fc.assert(
+test('only the first copy of a proposal takes effect, unless its member abandoned it, in any order and across restarts', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(20), fc.nat(20), fc.boolean()), { size: 'medium' }), (steps) => {
       let applied = table()
       const seen = new Set<number>()

@@ -11,7 +11,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import type { DescField, DescMessage } from '@bufbuild/protobuf'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { camelCase } from '../../../../scripts/proto/names.ts'
 import { arbitraryMessage, type Properties, registry } from '../../../../scripts/proto/testing.ts'
 import {
@@ -180,7 +180,7 @@ async function toldBy(machine: StateMachine) {
 }
 
 test('all members apply any log identically, and the state survives a restart and a snapshot transfer', async (t) => {
-  const property = fc.asyncProperty(log, async (entries) => {
+  const property = fc.property(log, async (entries) => {
     const place = testDirectory(t)
     const engine = await engineOf('rocksdb', join(place, 'one'))
     await newState(engine)
@@ -205,7 +205,7 @@ test('all members apply any log identically, and the state survives a restart an
       await again.close()
     }
   })
-  await fc.assert(property, { numRuns: isFullForm ? 20 : 4, interruptAfterTimeLimit: 120_000 })
+  await fc.assert(property, { numRuns: isFullForm ? 20 : 4, plugins: [fc.interruptAfterTimeLimit(120_000)] })
 })
 
 test('a member stops at an entry that it cannot decode, and reports its index', async (t) => {

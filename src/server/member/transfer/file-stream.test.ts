@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import { writeStreamedFiles } from './file-stream.ts'
@@ -25,7 +25,7 @@ function withoutWrites(files: Files): Files {
 test('received files survive a power failure, however they are split into chunks', async () => {
   const chunk = fc.tuple(fc.integer({ min: 1, max: 5_000 }), fc.nat(255))
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.array(fc.array(chunk, { maxLength: 3 })), async (seed, drawn) => {
+    fc.property(fc.nat(), fc.array(fc.array(chunk, { maxLength: 3 })), async (seed, drawn) => {
       const disk = new SimulatedDisk(seed)
       const chunks = drawn.map((file) => file.map(([bytes, fill]) => Buffer.alloc(bytes, fill)))
       const contents = chunks.map((file) => Buffer.concat(file))

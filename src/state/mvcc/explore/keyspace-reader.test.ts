@@ -1,7 +1,7 @@
 /** Compares the results of `KeyspaceReader` with plain ranges over the same store. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
 import type { KeySpan } from '../index/key-tree.ts'
 import { KeyValueBatch } from './batch.ts'
@@ -53,9 +53,9 @@ function tally(names: readonly string[]): [string, number][] {
   return [...new Set(names)].map((each) => [each, names.filter((other) => other === each).length])
 }
 
-test('the pages of a tree level list each readable key or its directory once, at current and past revisions', () =>
-  fc.assert(
-    fc.asyncProperty(world, fc.boolean(), async (drawn, past) => {
+test('the pages of a tree level list each readable key or its directory once, at current and past revisions', async () =>
+  await fc.assert(
+    fc.property(world, fc.boolean(), async (drawn, past) => {
       const { store, survey, shown } = await build(drawn)
       const { prefix } = drawn
       const revision = past ? Math.max(1, store.revision - 5) : 0
@@ -71,9 +71,9 @@ test('the pages of a tree level list each readable key or its directory once, at
     }),
   ))
 
-test("a scan returns each readable key once with the value at the scan's revision, from memory or disk, during overwrites", () =>
-  fc.assert(
-    fc.asyncProperty(world, async (drawn) => {
+test("a scan returns each readable key once with the value at the scan's revision, from memory or disk, during overwrites", async () =>
+  await fc.assert(
+    fc.property(world, async (drawn) => {
       const { store, shown } = await build(drawn)
       const overwrite = async (): Promise<void> => {
         for (const [, key] of drawn.steps.slice(0, 5)) store.applyPut(putOf(key, 'later'))
@@ -107,9 +107,9 @@ test('a large scan returns only readable keys, and a batch stays valid while the
   }
 })
 
-test('usage is grouped over the readable keys, and the limit keeps the largest groups', () =>
-  fc.assert(
-    fc.asyncProperty(world, async (drawn) => {
+test('usage is grouped over the readable keys, and the limit keeps the largest groups', async () =>
+  await fc.assert(
+    fc.property(world, async (drawn) => {
       const { survey, shown } = await build({ ...drawn, prefix: '' })
       const { weights, total } = await measurePrefixUsage(survey, {
         prefix: '',
@@ -167,9 +167,9 @@ test('history stops at the compact revision, before and after rows are deleted, 
   await assert.rejects(survey.pause(), { reason: 'Compacted' })
 })
 
-test('the pages of changes list each revision at which the readable keys differ from the revision before', () =>
-  fc.assert(
-    fc.asyncProperty(world, fc.integer({ min: 1, max: 5 }), async (drawn, limit) => {
+test('the pages of changes list each revision at which the readable keys differ from the revision before', async () =>
+  await fc.assert(
+    fc.property(world, fc.integer({ min: 1, max: 5 }), async (drawn, limit) => {
       const { store, survey, shown } = await build(drawn)
       const after = Math.max(1, store.compactRevision)
       const expected: [number, number][] = []
@@ -180,7 +180,7 @@ test('the pages of changes list each revision at which the readable keys differ 
         if (count > 0) expected.push([revision, count])
       }
       const listed: [number, number][] = []
-      for (let more = true; more; ) {
+      for (let more = true; more;) {
         const page = await listChanges(survey, { prefix: drawn.prefix, after, before: listed.at(-1)?.[0] ?? 0, limit })
         for (const { revision, count } of page.revisions) listed.push([revision, count])
         more = page.more

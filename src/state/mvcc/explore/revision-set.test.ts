@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RevisionSet } from './revision-set.ts'
 
-test('a revision set contains exactly the added revisions, including those above 32 bits', () => {
+test('a revision set contains exactly the added revisions, including those above 32 bits', async () => {
   const revision = fc.tuple(fc.nat(99), fc.nat(2))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(0, 2 ** 32 - 50, 2 ** 50), fc.array(revision), (first, added) => {
       const set = new RevisionSet()
       for (const [main, sub] of added) set.add(first + main, sub)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { KeyHistories, numbersPerRecord } from './key-history.ts'
 import { DroppedRows, KeyIndex } from './key-index.ts'
 
@@ -23,10 +23,10 @@ test('a long history supports reads, undo and compaction', () => {
   assert.deepEqual(index.footprint, fresh.footprint)
 })
 
-test('histories match plain arrays while they grow, shrink and move', () => {
+test('histories match plain arrays while they grow, shrink and move', async () => {
   const slots = [0, 1, 2, 4095, 4096, 20_000]
   const change = fc.tuple(fc.constantFrom('push', 'push', 'pop', 'dropFirst'), fc.constantFrom(...slots), fc.nat(150))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 60, size: 'max' }), (changes) => {
       const histories = new KeyHistories()
       const model = new Map(slots.map((slot) => [slot, [] as number[]]))

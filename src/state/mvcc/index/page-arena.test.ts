@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PageArena } from './page-arena.ts'
 import { pageSlots } from './slot-page.ts'
 
-test('records keep their bytes while other records grow, shrink and are removed', () => {
+test('records keep their bytes while other records grow, shrink and are removed', async () => {
   const change = fc.tuple(
     fc.oneof(fc.nat(8), fc.nat(pageSlots - 1)),
     fc.oneof(fc.constant(0), fc.nat(600)),
     fc.boolean(),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200, size: 'max' }), (changes) => {
       const arena = new PageArena()
       const model = new Map<number, Buffer>()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { PrefixTable } from './prefix-table.ts'
 
 interface Entry {
@@ -8,7 +8,7 @@ interface Entry {
   parent: Entry | undefined
 }
 
-test('a lookup finds every prefix of a key, longest first, while prefixes are added and removed', () => {
+test('a lookup finds every prefix of a key, longest first, while prefixes are added and removed', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '\0', '\xff'), maxLength: 4 })
   const property = fc.property(fc.array(text, { maxLength: 40, size: 'max' }), fc.array(text), (toggled, keys) => {
     const table = new PrefixTable<Entry>()
@@ -27,5 +27,5 @@ test('a lookup finds every prefix of a key, longest first, while prefixes are ad
       }
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

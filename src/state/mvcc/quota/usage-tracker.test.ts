@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { putOf, rangeOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
 import { QuotaLimits } from '../../../generated/keelson/quota.ts'
 import { KeyValue } from '../../../generated/mvccpb/kv.ts'
@@ -108,58 +108,54 @@ test('usage and rejections match a model that recounts all keys, through rollbac
     steps: fc.constantFrom(tinySteps, defaultStepSizes),
     valueCacheBytes: fc.constantFrom(0, 1_000_000),
   })
-  const property = fc.asyncProperty(
-    options,
-    fc.array(step, { minLength: 20, maxLength: 50 }),
-    async (options, steps) => {
-      const subject = await Subject.open(options)
-      const limits = new Map<string, { bytes: number; keys: number }>()
-      const accepted: Write[] = []
-      let model = new Model()
-      const checkUsage = async (): Promise<void> => {
-        const expected = [...limits.keys()].map((each) => [each, usageIn(model, each)])
-        assert.deepEqual(subject.usage(), Object.fromEntries(expected))
-      }
-      for (const each of steps) {
-        const { real, quotas } = subject
-        if (each.kind === 'set') {
-          await subject.set(each.prefix, each)
-          limits.set(each.prefix, each)
-        } else if ('prefix' in each) {
-          if (each.kind === 'prepare') quotas.prepare(each.prefix)
-          else assert.equal(quotas.remove(each.prefix).ok !== undefined, limits.delete(each.prefix))
-        } else if ('request' in each) {
-          const trial = new Model()
-          for (const earlier of accepted) applyToModel(trial, earlier)
-          const result = applyToModel(trial, each)
-          const exceeds = [...limits].some(([prefix, { keys, bytes }]) => {
-            const [before, after] = [usageIn(model, prefix), usageIn(trial, prefix)]
-            return [keys, bytes].some((limit, i) => limit > 0 && (after[i] ?? 0) > Math.max(limit, before[i] ?? 0))
-          })
-          const { store } = real
-          const start = (): Outcome<unknown> => {
-            if (each.kind === 'put') return store.applyPut(each.request)
-            return each.kind === 'txn' ? store.applyTxn(each.request) : store.applyDeleteRange(each.request)
-          }
-          const { failed } = await real.apply(start(), checkUsage)
-          assert.equal(failed, 'failed' in result ? result.failed : exceeds ? 'QuotaExceeded' : undefined)
-          if (failed === 'QuotaExceeded' && each.kind === 'txn') rejectedTxns++
-          if (failed === undefined) {
-            accepted.push(each)
-            model = trial
-          }
-          const { revision, kvs } = await store.range(rangeOf({}))
-          assert.deepEqual(
-            [revision, kvs.map(encode)],
-            [model.revision, (model.range(rangeOf({})) as RangeResult).kvs.map(encode)],
-          )
-          assert.deepEqual(real.leases.attached, model.leases)
-        } else await (each.kind === 'flush' ? real.flush() : subject.reopen(options))
-        await checkUsage()
-      }
-      await subject.real.store.close()
-    },
-  )
+  const property = fc.property(options, fc.array(step, { minLength: 20, maxLength: 50 }), async (options, steps) => {
+    const subject = await Subject.open(options)
+    const limits = new Map<string, { bytes: number; keys: number }>()
+    const accepted: Write[] = []
+    let model = new Model()
+    const checkUsage = async (): Promise<void> => {
+      const expected = [...limits.keys()].map((each) => [each, usageIn(model, each)])
+      assert.deepEqual(subject.usage(), Object.fromEntries(expected))
+    }
+    for (const each of steps) {
+      const { real, quotas } = subject
+      if (each.kind === 'set') {
+        await subject.set(each.prefix, each)
+        limits.set(each.prefix, each)
+      } else if ('prefix' in each) {
+        if (each.kind === 'prepare') quotas.prepare(each.prefix)
+        else assert.equal(quotas.remove(each.prefix).ok !== undefined, limits.delete(each.prefix))
+      } else if ('request' in each) {
+        const trial = new Model()
+        for (const earlier of accepted) applyToModel(trial, earlier)
+        const result = applyToModel(trial, each)
+        const exceeds = [...limits].some(([prefix, { keys, bytes }]) => {
+          const [before, after] = [usageIn(model, prefix), usageIn(trial, prefix)]
+          return [keys, bytes].some((limit, i) => limit > 0 && (after[i] ?? 0) > Math.max(limit, before[i] ?? 0))
+        })
+        const { store } = real
+        const start = (): Outcome<unknown> => {
+          if (each.kind === 'put') return store.applyPut(each.request)
+          return each.kind === 'txn' ? store.applyTxn(each.request) : store.applyDeleteRange(each.request)
+        }
+        const { failed } = await real.apply(start(), checkUsage)
+        assert.equal(failed, 'failed' in result ? result.failed : exceeds ? 'QuotaExceeded' : undefined)
+        if (failed === 'QuotaExceeded' && each.kind === 'txn') rejectedTxns++
+        if (failed === undefined) {
+          accepted.push(each)
+          model = trial
+        }
+        const { revision, kvs } = await store.range(rangeOf({}))
+        assert.deepEqual(
+          [revision, kvs.map(encode)],
+          [model.revision, (model.range(rangeOf({})) as RangeResult).kvs.map(encode)],
+        )
+        assert.deepEqual(real.leases.attached, model.leases)
+      } else await (each.kind === 'flush' ? real.flush() : subject.reopen(options))
+      await checkUsage()
+    }
+    await subject.real.store.close()
+  })
   await fc.assert(property, { numRuns: 300 })
   assert.ok(rejectedTxns > 0)
 })

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ValueCache } from './value-cache.ts'
 
 const MiB = 1 << 20
 
-test('the cache stays within its limit, returns only current values, and never changes a returned one', () => {
+test('the cache stays within its limit, returns only current values, and never changes a returned one', async () => {
   const size = fc.oneof(fc.nat(40), fc.nat(40), fc.nat(3000))
   const step = fc.tuple(fc.constantFrom('set', 'set', 'get', 'delete'), fc.nat(60), size)
   const steps = fc.array(step, { maxLength: 600, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(0, 8, 500, 4000, 20_000, MiB), steps, (limit, steps) => {
       const cache = new ValueCache(limit)
       const current = new Map<number, Buffer>()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Slab } from '../../../base/slab.ts'
 import { KeyValue as Codec } from '../../../generated/mvccpb/kv.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
@@ -21,13 +21,13 @@ const keyValue = fc.record({
   lease: fc.oneof(fc.constant(0n), fc.bigInt({ min: 1n, max: 2n ** 63n - 1n })),
 })
 
-test('a row matches the output of the generated protobuf codec and round-trips', () => {
+test('a row matches the output of the generated protobuf codec and round-trips', async () => {
   const property = fc.property(keyValue, (kv) => {
     const row = encodeRow(kv.key, kv.createRevision, kv.modRevision, kv.version, kv.value, kv.lease)
     assert.deepEqual(row, Codec.encode(kv))
     assert.deepEqual(decodeRow(row), { ...kv })
   })
-  fc.assert(property, { seed: 3 })
+  await fc.assert(property, { seed: 3 })
 })
 
 test('a tombstone row contains only the key', () => {
@@ -43,7 +43,7 @@ test('a truncated row or an unknown field fails an assertion', () => {
   assert.throws(() => decodeRow(Buffer.from([0x3a, 0])), { name: 'BrokenInvariant' })
 })
 
-test("rows packed for the storage engine contain the same bytes under their revisions' keys", () => {
+test("rows packed for the storage engine contain the same bytes under their revisions' keys", async () => {
   const slab = new Slab()
   const property = fc.property(keyValue, fc.nat(1000), (kv, sub) => {
     const { key, createRevision, modRevision, version, value, lease } = kv
@@ -60,5 +60,5 @@ test("rows packed for the storage engine contain the same bytes under their revi
       { key: revisionKey(modRevision, sub, true), value: encodeTombstone(key) },
     )
   })
-  fc.assert(property, { seed: 4 })
+  await fc.assert(property, { seed: 4 })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { rangeOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
 import { defined } from '../../../base/assert.ts'
 import { inRange, keyRange } from '../../../base/bytes.ts'
@@ -236,7 +236,7 @@ const scenes: readonly SceneOptions[] = [
 ]
 for (const { name, valueCacheBytes, steps: sizes = defaultStepSizes, ...clients } of scenes) {
   test(`each watcher receives each event once, in order: ${name}`, async () => {
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
+    const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       const scene = new Scene(await TestStore.open({ valueCacheBytes, steps: sizes }), clients)
       for (const one of steps) await scene.run(one)
       await scene.finish()

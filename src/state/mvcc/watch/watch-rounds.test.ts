@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
 import { putOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { WorkScheduler } from '../../../resources/work-scheduler.ts'
@@ -153,7 +153,7 @@ test('a watcher that falls behind after a merged message resumes with the next r
 
 test('every watcher gets each revision once, for any order of writes, rounds and full streams', async () => {
   const steps = fc.array(fc.constantFrom('small', 'large', 'large', 'round', 'drain', 'progress'), { minLength: 20 })
-  const property = fc.asyncProperty(steps, fc.constantFrom(500_000, undefined), async (drawn, roundBytesMax) => {
+  const property = fc.property(steps, fc.constantFrom(500_000, undefined), async (drawn, roundBytesMax) => {
     const { loop, hub, store, noisy, put } = await scene(roundBytesMax)
     noisy.stream.close()
     const clients = [1, 1, 2, 2, 3, ...Array<number>(9).fill(1000)].map((room) => new Client(hub, room))

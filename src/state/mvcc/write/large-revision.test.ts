@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { putOf, rangeOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
 import { LargeRevision } from '../../../generated/keelson/replica.ts'
 import { Event, EventType } from '../../../generated/mvccpb/kv.ts'
@@ -37,7 +37,7 @@ test('a description has the same effect as its events, and no read sees a part o
   const lease = fc.constantFrom(0n, 1n, 1n, 1n)
   const put = fc.record({ key, lease, value: fc.constantFrom('old', 'new') })
   const change = fc.oneof(put, fc.subarray(keys))
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.dictionary(key, lease, { minKeys: 4 }),
     fc.array(change, { minLength: 1, maxLength: 6 }),
     async (leases, changes) => {

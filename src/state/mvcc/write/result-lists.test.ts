@@ -1,7 +1,7 @@
 /** The responses of writes whose values are read after the apply, through the KV service on a real store. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FakeCall, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
 import { putOf, rangeOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { isFullForm } from '../../../../test/support/full-form.ts'
@@ -112,7 +112,7 @@ for (const [method, requests] of Object.entries(writes) as [Method, fc.Arbitrary
       const encode = (response: unknown): Buffer =>
         next === 'nextJson' ? Buffer.from(JSON.stringify(codec.toJson(response, eagerLists))) : codec.encode(response)
       let chunked = 0
-      const property = fc.asyncProperty(requests, fc.constantFrom(0, 10_000_000), async (request, cacheBytes) => {
+      const property = fc.property(requests, fc.constantFrom(0, 10_000_000), async (request, cacheBytes) => {
         const { fixture, backend, memory } = await scene(method, cacheBytes)
         const want = await send(modelBackend(method), method, request, new FakeCall())
         const { chunks, response, failure } = await send(backend, method, request, new ChunkedCall())

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { getFromSnapshot, iterateSnapshot, type RowsSnapshot, SortedRows } from './sorted-rows.ts'
 
 /** A key range large enough for several leaves and small enough for collisions. */
@@ -19,8 +19,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('picture') }) },
 )
 
-test('it behaves as a sorted map, and its snapshots never change', () => {
-  fc.assert(
+test('it behaves as a sorted map, and its snapshots never change', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), someKey, someKey, (steps, from, to) => {
       const rows = new SortedRows()
       const model = new Map<string, string>()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { OpenFile } from '../../../platform/io/files.ts'
 import type { Row } from '../../engine/engine.ts'
 import { BoltCorruptError, BoltReader } from './reader.ts'
@@ -64,13 +64,10 @@ const rows = fc
 
 test('bolt: rows round-trip in key order, with buckets sorted by name', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.dictionary(fc.stringMatching(/^[a-z]{1,9}$/), rows, { noNullPrototype: true }),
-      async (buckets) => {
-        const sorted = Object.fromEntries(Object.entries(buckets).sort(([a], [b]) => (a < b ? -1 : 1)))
-        assert.deepEqual(await readAll(bytesOf(buckets)), sorted)
-      },
-    ),
+    fc.property(fc.dictionary(fc.stringMatching(/^[a-z]{1,9}$/), rows, { noNullPrototype: true }), async (buckets) => {
+      const sorted = Object.fromEntries(Object.entries(buckets).sort(([a], [b]) => (a < b ? -1 : 1)))
+      assert.deepEqual(await readAll(bytesOf(buckets)), sorted)
+    }),
     { numRuns: 60 },
   )
 })
@@ -105,7 +102,7 @@ test('bolt: a bucket of known size fits in the pages reserved without reading it
   const worst = 33 * 4096 + 1 - 1_500 - 32
   const sizes = fc.array(fc.oneof(size, fc.constant(worst), fc.nat(300_000)), { maxLength: 30, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(sizes, async (valueBytes) => {
+    fc.property(sizes, async (valueBytes) => {
       const key = valueBytes.map((bytes, i) => ({ key: Buffer.alloc(1_500, i), value: Buffer.alloc(bytes, i) }))
       assert.deepEqual(await readAll(sizedBytesOf(key)), { key })
     }),
@@ -121,7 +118,7 @@ test('bolt: a bucket larger than its declared size is an error', () => {
 test('bolt: corruption raises its own error type or only changes values, and a truncated file is rejected', async () => {
   const bytes = bytesOf({ key: many.slice(0, 300) })
   await fc.assert(
-    fc.asyncProperty(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), async (at, bits) => {
+    fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), async (at, bits) => {
       const damaged = Buffer.from(bytes)
       damaged[at] = (damaged[at] ?? 0) ^ bits
       await readAll(damaged).catch((error: unknown) => assert.ok(error instanceof BoltCorruptError, String(error)))

@@ -29,7 +29,7 @@ function pod(name: string, phase: string, container: Partial<V1ContainerStatus>)
 test('snapshots fail from a failed or stuck Job until a later success', () => {
   const noSecret = { state: { waiting: { reason: 'CreateContainerConfigError', message: 'no Secret' } } }
   const killed = { state: { terminated: { exitCode: 137, reason: 'OOMKilled' } } }
-  const cases: [V1CronJob, V1Job[], V1Pod[], RegExp][] = [
+  const cases: [Partial<V1CronJob>, V1Job[], V1Pod[], RegExp][] = [
     [
       { metadata: { creationTimestamp: at(10) } },
       [],
@@ -54,7 +54,10 @@ test('snapshots fail from a failed or stuck Job until a later success', () => {
     [{ spec: { suspend: true, schedule: '', jobTemplate: {} } }, [], [], /suspended/],
   ]
   for (const [cronJob, jobs, pods, expected] of cases)
-    assert.match(describeHealth(judgeSnapshots(cronJob, jobs, pods, nowMs), nowMs), expected)
+    assert.match(
+      describeHealth(judgeSnapshots({ spec: { schedule: '', jobTemplate: {} }, ...cronJob }, jobs, pods, nowMs), nowMs),
+      expected,
+    )
 })
 
 test('the archive fails while it lags, has damage, or its archiver retries or exits', () => {

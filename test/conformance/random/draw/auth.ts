@@ -1,6 +1,6 @@
 /** Generators for users, roles and permissions. */
 import { hashSync } from 'bcryptjs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AuthService } from '../../../../src/generated/etcdserverpb/auth.ts'
 import type { Step } from '../step.ts'
 import { anyKey, call, rangeEnd, steps, weighted } from './basics.ts'

@@ -1,5 +1,5 @@
 /** Shared generators. They use few keys, leases and users, so that requests interact. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { MethodDefinition } from '../../../../src/generated/runtime/service.ts'
 import { GeneratedId, RelativeRevision, type Step } from '../step.ts'
 

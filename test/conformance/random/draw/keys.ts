@@ -1,5 +1,5 @@
 /** Generators for KV requests and watches. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { KvService } from '../../../../src/generated/etcdserverpb/kv.ts'
 import { RelativeRevision, type Step } from '../step.ts'
 import {

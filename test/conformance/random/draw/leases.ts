@@ -1,5 +1,5 @@
 /** Generators for leases, locks and elections. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { KvService } from '../../../../src/generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../../../src/generated/etcdserverpb/lease.ts'
 import { ElectionService } from '../../../../src/generated/v3electionpb/v3election.ts'

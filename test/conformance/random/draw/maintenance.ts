@@ -1,5 +1,5 @@
 /** Generators for cluster and maintenance requests: members, alarms, hashes and versions. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ClusterService } from '../../../../src/generated/etcdserverpb/cluster.ts'
 import {
   AlarmAction,

@@ -4,7 +4,7 @@ import { formatRunLog, Totals } from '../runner/report.ts'
 import { Simulator } from '../runner/simulator.ts'
 
 const seedsPerTest = 25
-const simulator = await Simulator.openWorker(new URL('worker.ts', import.meta.url), [])
+const simulator: Simulator = await Simulator.openWorker(new URL('worker.ts', import.meta.url), [])
 after(() => simulator[Symbol.dispose]())
 const totals = new Totals()
 

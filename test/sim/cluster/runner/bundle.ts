@@ -130,7 +130,7 @@ export async function bundleWorker(entry: URL, outfile: string, patches: readonl
     packages: 'external',
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     sourcesContent: false,
     plugins: [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse } from 'yaml'
 import { downloadFileName, encodeText, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
@@ -56,8 +56,8 @@ test('text is shown unchanged, and invisible or invalid bytes are escaped', () =
   )
 })
 
-test('any bytes round-trip through the screen and the address, and give a safe file name', () => {
-  fc.assert(
+test('any bytes round-trip through the screen and the address, and give a safe file name', async () => {
+  await fc.assert(
     fc.property(anyBytes, fc.boolean(), (bytes, multiline) => {
       assert.equal(parseEscaped(escapeBytes(bytes, { multiline })), bytes)
       assert.equal(parsePageUrl(new URL(buildPageUrl('keys', bytes, { rev: 7 }), 'http://localhost').hash).path, bytes)
@@ -67,8 +67,8 @@ test('any bytes round-trip through the screen and the address, and give a safe f
   )
 })
 
-test('JSON is formatted like JSON.stringify, but numbers are preserved as written', () => {
-  fc.assert(
+test('JSON is formatted like JSON.stringify, but numbers are preserved as written', async () => {
+  await fc.assert(
     fc.property(
       fc.jsonValue({ maxDepth: 8 }),
       (value) => prettyJson(JSON.stringify(value, null, '\t')) === JSON.stringify(value, null, 2),
@@ -96,9 +96,9 @@ test('an unknown kind shows metadata fields by name and other fields by number',
   assert.equal(object[2][3], 'clusterIPValue')
 })
 
-test('a corrupt Kubernetes object is still shown', () => {
+test('a corrupt Kubernetes object is still shown', async () => {
   const whole = service('pb')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(whole.length), anyBytes, (at, damage) => {
       const value = whole.slice(0, at) + damage + whole.slice(at + damage.length)
       return renderView(value, listViews(value)[0]) !== ''
@@ -117,12 +117,12 @@ test('changed lines are paired, with the changed words marked', () => {
   ])
 })
 
-test('any keys and values round-trip through export and import', () => {
+test('any keys and values round-trip through export and import', async () => {
   const pairs = fc.uniqueArray(
     fc.tuple(anyBytes, anyBytes).map(([key, value]) => ({ key: key || 'k', value })),
     { selector: ({ key }) => key },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, fc.constantFrom('json', 'yaml'), (all, format) => {
       assert.deepEqual(readKeyFile(Buffer.from(writeKeyFile(all, format))), all)
     }),
@@ -161,11 +161,11 @@ test('fallback points are used only where a series has a gap', () => {
   assert.deepEqual(fillGaps(at(1, 0, 5, 60), at(2, 3, 8, 30)), [...at(1, 0, 5), ...at(2, 30), ...at(1, 60)])
 })
 
-test('compacting formatted JSON restores the original', () => {
-  fc.assert(fc.property(fc.json(), (json) => compactJson(prettyJson(json)) === json))
+test('compacting formatted JSON restores the original', async () => {
+  await fc.assert(fc.property(fc.json(), (json) => compactJson(prettyJson(json)) === json))
 })
 
-test('CBOR is decoded, and malformed CBOR is reported', () => {
+test('CBOR is decoded, and malformed CBOR is reported', async () => {
   const cbor = (hex: string) => Buffer.from(`d9d9f7${hex}`, 'hex').toString('latin1')
   const rows: [string, unknown][] = [
     ['1bffffffffffffffff', 2n ** 64n - 1n],
@@ -179,7 +179,7 @@ test('CBOR is decoded, and malformed CBOR is reported', () => {
   for (const hex of ['', '9bffffffffffffffff', '81'.repeat(9999), '0000', 'ff']) {
     assert.match(renderView(cbor(hex), 'CBOR'), /^Malformed CBOR at byte/)
   }
-  fc.assert(fc.property(anyBytes, (bytes) => renderView(cbor('') + bytes, 'CBOR') !== ''))
+  await fc.assert(fc.property(anyBytes, (bytes) => renderView(cbor('') + bytes, 'CBOR') !== ''))
 })
 
 test('values that Kubernetes stores are recognized in every encoding', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testDirectory } from '../../../../../test/support/temporary-directory.ts'
 import { findHole, maskedCrc, readLog, truncateAtHole } from './log.ts'
 import { readManifest } from './manifest.ts'
@@ -56,13 +56,13 @@ async function database(directory: string, live: number, logs: { readonly [name:
   for (const [name, bytes] of Object.entries(logs)) await writeFile(join(directory, name), bytes)
 }
 
-test('records of any length are read back with their offsets, across block boundaries', () => {
+test('records of any length are read back with their offsets, across block boundaries', async () => {
   const lengths = fc.oneof(
     fc.nat(50),
     fc.integer({ min: blockBytes - 40, max: blockBytes + 20 }),
     fc.nat(3 * blockBytes),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(lengths, { maxLength: 6 }), (lengths) => {
       const records = lengths.map((length, i) => Buffer.alloc(length, `${i}`))
       const bytes = logOf(records)
