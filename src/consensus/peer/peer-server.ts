@@ -15,6 +15,7 @@ import type { TLSSocket } from 'node:tls'
 import { connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
+import { shouldUpgrade } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { createServer as createHttpServer, STATUS_CODES } from '../../platform/io/node-http.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
@@ -224,6 +225,7 @@ export function rejectRequest(response: ServerResponse, { status, text }: PeerRe
  * their own timeouts.
  */
 const serverOptions: ServerOptions = {
+  shouldUpgradeCallback: shouldUpgrade,
   requestTimeout: 0,
   headersTimeout: headersTimeoutMs,
   keepAliveTimeout: idleConnectionMs,

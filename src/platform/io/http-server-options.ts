@@ -4,7 +4,7 @@
  * Idle connections stay open, because clients and proxies keep them for minutes and a request that races with a close
  * is lost. TCP detects dead peers. Requests have no timeout either, since some, such as watches, are long-lived.
  */
-import type { ServerOptions } from 'node:http'
+import type { IncomingMessage, ServerOptions } from 'node:http'
 
 /** Limit on the request line plus all headers, the same as Go's. */
 export const maxHttpHeaderBytes = 1024 * 1024
@@ -13,4 +13,12 @@ export const httpServerOptions: ServerOptions = {
   maxHeaderSize: maxHttpHeaderBytes,
   keepAliveTimeout: 0,
   requestTimeout: 0,
+}
+
+/**
+ * The `shouldUpgradeCallback` of a server that handles upgrades. None of its protocols starts with a body, and for a request that has
+ * one, Node.js would pass the handler a stream in place of the socket. Such a request is therefore served as plain HTTP/1.
+ */
+export function shouldUpgrade({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0
 }

@@ -14,7 +14,7 @@ import { assert } from '../../base/assert.ts'
 import { type ConnectionLimit, connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
-import { httpServerOptions } from '../../platform/io/http-server-options.ts'
+import { httpServerOptions, shouldUpgrade } from '../../platform/io/http-server-options.ts'
 import { listen } from '../../platform/io/listen.ts'
 import { createServer as createHttpServer } from '../../platform/io/node-http.ts'
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
@@ -119,6 +119,7 @@ export class ClientPort {
     this.#http = createHttpServer(
       {
         ...httpServerOptions,
+        shouldUpgradeCallback: shouldUpgrade,
         headersTimeout: this.#firstBytesTimeoutMs,
         connectionsCheckingInterval: Math.min(this.#firstBytesTimeoutMs, checkIntervalMs),
       },

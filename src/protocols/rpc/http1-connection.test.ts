@@ -88,8 +88,20 @@ test('pipelined requests of every framing are served in order', async (t) => {
   socket.write(`${head('PUT /2', chunked)}2;x=y\r\nab\r\n1\r\nc\r\n0\r\nTrailer-Field: z\r\n\r\n`)
   socket.write(head('GET /unmet', 'Expect: nothing\r\n'))
   socket.write(`${head('PUT /3', 'Connection: upgrade\r\nUpgrade: h2c\r\nContent-Length: 1\r\n')}d`)
-  socket.write(head('GET /4', close))
-  assert.deepEqual((await readAll(socket)).match(/<.*?>/g), [`</1 ${long}>`, '</2 abc>', '</3 d>', '</4 >'])
+  const upgrade = 'Connection: upgrade\r\nUpgrade: websocket\r\n'
+  socket.write(`${head('PUT /4', `${upgrade}${chunked}`)}1\r\ne\r\n0\r\n\r\n`)
+  socket.write(`${head('PUT /5', `${upgrade}Content-Length: ${long.length}\r\n`)}${long}`)
+  socket.write(head('PUT /6', `${upgrade}Content-Length: 0\r\n`))
+  socket.write(head('GET /7', close))
+  assert.deepEqual((await readAll(socket)).match(/<.*?>/g), [
+    `</1 ${long}>`,
+    '</2 abc>',
+    '</3 d>',
+    '</4 e>',
+    `</5 ${long}>`,
+    '</6 >',
+    '</7 >',
+  ])
 })
 
 test('requests behind an unfinished response stay unread', async (t) => {
