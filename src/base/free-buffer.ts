@@ -32,9 +32,9 @@ export function isFreeable(bytes: Buffer): boolean {
   return bytes.length >= ownMemoryBytesMin && bytes.buffer.byteLength === bytes.length
 }
 
-/** Frees a Buffer and invalidates its views, if it is freeable. Node.js 20 lacks `transfer`, and frees nothing. */
+/** Frees a Buffer and invalidates its views, if it is freeable. */
 export function freeBuffer(bytes: Buffer): void {
-  if (isFreeable(bytes)) (bytes.buffer as { transfer?(bytes: number): unknown }).transfer?.(0)
+  if (isFreeable(bytes)) (bytes.buffer as ArrayBuffer).transfer(0)
 }
 
 export function assertNotFreed(bytes: Uint8Array): void {

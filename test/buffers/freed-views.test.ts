@@ -16,13 +16,13 @@ import { RowCounter } from '../../src/storage/engine/applied.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
 import { putEntry } from '../../src/storage/wal/record.ts'
 import { putOf, TestEngine, TestStore } from '../support/fixtures/store.ts'
-import { canFree, forgottenView, ManualSocket, unlessFreeing } from '../support/freed-buffers.ts'
+import { forgottenView, ManualSocket } from '../support/freed-buffers.ts'
 import { RawConnection } from '../support/rpc/raw-connection.ts'
 
 test('only a large Buffer that has its memory to itself is freed', () => {
   const [large, small, shared] = [allocateFreeable(8_192), Buffer.alloc(8_191), Buffer.alloc(20_000)]
   for (const bytes of [large, small, shared.subarray(1)]) freeBuffer(bytes)
-  assert.deepEqual([large, small, shared].map(isFreed), [canFree, false, false])
+  assert.deepEqual([large, small, shared].map(isFreed), [true, false, false])
 })
 
 const kvOf = (value: Buffer) => ({ key: 'k', createRevision: 2, modRevision: 2, version: 1, value, lease: 0n })
@@ -56,7 +56,7 @@ const ways: Record<string, (bytes: Buffer) => unknown> = {
 }
 
 for (const [name, use] of Object.entries(ways)) {
-  test(`${name} rejects a view of a freed Buffer, and accepts an empty one`, unlessFreeing, async () => {
+  test(`${name} rejects a view of a freed Buffer, and accepts an empty one`, async () => {
     await assert.rejects(async () => use(forgottenView()), /freed|detached/)
     await use(Buffer.alloc(20_000).subarray(0, 0))
   })

@@ -14,14 +14,14 @@ import { kvHandlers } from '../../src/protocols/api/services/kv.ts'
 import { Flag, FrameType, maxFrameDefault, preface, Setting } from '../../src/protocols/rpc/http2/frames.ts'
 import { HpackEncoder } from '../../src/protocols/rpc/http2/hpack-encoder.ts'
 import { fakeMemberPort } from '../support/fakes/api.ts'
-import { canFree, ManualSocket } from '../support/freed-buffers.ts'
+import { ManualSocket } from '../support/freed-buffers.ts'
 import { startNativeHost } from '../support/rpc/native-server.ts'
 import { callHead, frame, parseFrames, resetFrame, settingsFrame, uint32 } from '../support/rpc/raw-connection.ts'
 
 const openGate = { unary: () => undefined, stream: () => undefined }
 const { put, range } = KvService.methods
 const podOf = (bytes: number) => Buffer.alloc(bytes, 'a pod ')
-const isDetached = (memory: ArrayBufferLike) => (memory as { detached?: boolean }).detached === true
+const isDetached = (memory: ArrayBufferLike) => (memory as ArrayBuffer).detached
 
 type KvHandlers = Handlers<typeof KvService>
 
@@ -100,12 +100,12 @@ test('the reads of a large request are freed at once, and the request after its 
   const { send, call, proposal, recordedBytes } = await connect(t)
   const bytes = call(1, put, putOf(60_000))
   const reads = [await send(bytes.subarray(0, 25_000)), await send(bytes.subarray(25_000))]
-  assert.deepEqual(reads.map(isFreed), [canFree, canFree])
+  assert.deepEqual(reads.map(isFreed), [true, true])
   const { value, done } = proposal(0)
   assert.ok(value.equals(podOf(60_000)))
   done(undefined, { revision: 8 })
   assert.deepEqual(recordedBytes, [60_000])
-  assert.equal(isFreed(value), canFree)
+  assert.equal(isFreed(value), true)
 })
 
 const endings: Record<string, (connection: Awaited<ReturnType<typeof connect>>) => unknown> = {
@@ -177,7 +177,7 @@ for (const [name, respond] of Object.entries(responders)) {
     assert.deepEqual(bodies().map(isDetached), [false])
     await drain()
     assert.ok(bodyOf(1).subarray(5).equals(message))
-    assert.deepEqual(bodies().map(isDetached), [canFree])
+    assert.deepEqual(bodies().map(isDetached), [true])
   })
 
   test(`${name} is kept if its stream is reset while a part is being written`, async (t) => {

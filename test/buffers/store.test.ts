@@ -12,7 +12,6 @@ import type { EngineWrite } from '../../src/storage/engine/engine.ts'
 import { WriteBehind } from '../../src/storage/engine/write-behind.ts'
 import { BoltWriter } from '../../src/storage/etcd-files/bolt/writer.ts'
 import { putOf, rangeOf, TestStore } from '../support/fixtures/store.ts'
-import { canFree } from '../support/freed-buffers.ts'
 
 const value = Buffer.alloc(30_000, 'a pod ')
 const rowOf = (ops: readonly EngineWrite[]) => defined(ops[0]?.packed, 'a put writes a row')
@@ -36,7 +35,7 @@ test('a row is freed once the engine has it, and a later row is not', async () =
   const { store, row, flush, read } = await storeWithRow()
   store.applyPut({ ...putOf('later', ''), value })
   await flush()
-  assert.deepEqual([row, rowOf(store.takeOps(2))].map(isFreed), [canFree, false])
+  assert.deepEqual([row, rowOf(store.takeOps(2))].map(isFreed), [true, false])
   assert.ok((await read())?.equals(value))
 })
 
@@ -88,7 +87,7 @@ for (const [name, remove] of Object.entries(removals)) {
     const segments = allocate.mock.calls.map(({ result }) => result as Buffer)
     const views = [cache.get(1), cache.peek(2)]
     for (const slot of [0, 1, 2]) remove(cache, slot)
-    assert.deepEqual(segments.map(isFreed), [canFree, false, false])
+    assert.deepEqual(segments.map(isFreed), [true, false, false])
     assert.deepEqual(views, [value, value])
   })
 }

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isFreed } from '../../src/generated/runtime/codec.ts'
 import { pollUntil } from '../support/eventually.ts'
-import { canFree } from '../support/freed-buffers.ts'
 import { TcpProxy } from '../support/peer/proxy.ts'
 import { closedAfterTest, TestMember, textCodec } from './transport-harness.ts'
 
@@ -39,7 +38,7 @@ test('frames arrive whole over a link that stalls, and are freed only after they
   proxy.restore()
   await two.until(() => views.length === texts.length)
   assert.ok(views.every((view, i) => view.toString() === texts[i]))
-  await pollUntil('every frame is freed', () => frames.every((frame) => isFreed(frame) === canFree))
+  await pollUntil('every frame is freed', () => frames.every(isFreed))
 })
 
 test('a frame whose connection breaks is not freed, and the next connection works', async () => {

@@ -2,11 +2,6 @@
 import { Socket } from 'node:net'
 import { freeBuffer } from '../../src/base/free-buffer.ts'
 
-/** False on Node.js 20. A test compares `isFreed` with this wherever it expects a Buffer to be freed. */
-export const canFree = 'transfer' in ArrayBuffer.prototype
-
-export const unlessFreeing = { skip: !canFree && 'Node.js 20 frees no Buffer' }
-
 /** A view whose owner has freed the memory. */
 export function forgottenView(): Buffer {
   const owned = Buffer.alloc(20_000, 'v')

@@ -5,7 +5,7 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { pollUntil } from '../../../test/support/eventually.ts'
-import { canFree, ManualSocket } from '../../../test/support/freed-buffers.ts'
+import { ManualSocket } from '../../../test/support/freed-buffers.ts'
 import { isFreed } from '../../generated/runtime/codec.ts'
 import { freeReceived, writeChunks } from './socket-buffers.ts'
 
@@ -27,7 +27,7 @@ test('under backpressure, a Buffer is freed only once the kernel has all of it',
   const received = Buffer.concat(await receiver.toArray())
   assert.ok(received.equals(Buffer.concat(bodies.map((_, i) => bodyOf(i)))))
   await pollUntil('the sender closes', () => sender.closed)
-  assert.deepEqual(new Set(bodies.map(isFreed)), new Set([canFree]))
+  assert.deepEqual(new Set(bodies.map(isFreed)), new Set([true]))
 })
 
 const failures: Record<string, (socket: ManualSocket) => void> = {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
-import { canFree } from '../../../test/support/freed-buffers.ts'
 import { responseChunkBytes } from '../../protocols/api/responses/client-read.ts'
 import { chooseProfile } from './runtime-profile.ts'
 
@@ -14,11 +13,7 @@ function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
   const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
   const { stdout: trace, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
   assert.doesNotMatch(stderr, /flag/)
-  // Node.js 20 prints the effective factor after the limit. Node.js 24 prints it on the previous line.
-  const printed = /Limit: .*KB \(/.test(trace)
-    ? /HeapController\] Limit: .*\(([\d.]+)/g
-    : /HeapController\] factor ([\d.]+)/g
-  return Number([...trace.matchAll(printed)].at(-1)?.[1])
+  return Number([...trace.matchAll(/HeapController\] factor ([\d.]+)/g)].at(-1)?.[1])
 }
 
 test("V8 accepts the flags, and grows the heap as the memory limit or the user's flag says", () => {
@@ -35,9 +30,7 @@ test("under the chart's limits, malloc maps no fresh pages for a double-sized ch
   }
 })
 
-test('freeing a Buffer discards no code that a member has optimized', {
-  skip: !canFree && 'Node.js 20 frees no Buffers',
-}, () => {
+test('freeing a Buffer discards no code that a member has optimized', () => {
   const program = `
     import { freeBuffer } from './src/base/free-buffer.ts'
     import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'

@@ -59,13 +59,11 @@ export function chooseProfile(limitBytes: number): RuntimeProfile {
  * would skip Maglev, and run unoptimized until it reaches this threshold again.
  */
 const compilerFlags = ['--invocation-count-for-turbofan=30000', '--no-profile-guided-optimization']
-const firstReleaseWithMaglev = 24
 
 /**
  * Applies the settings that NODE_OPTIONS does not accept, and keeps the user's own V8 flags. Call it once, before the member opens its data.
  *
- * On the command line, these flags would need a restart, which Node.js 20 cannot do, and would make Node.js recompile all of its
- * built-in modules.
+ * On the command line, these flags would need a restart, and would make Node.js recompile all of its built-in modules.
  */
 export function applyProfile({
   heapGrowingPercent,
@@ -74,12 +72,11 @@ export function applyProfile({
 }: RuntimeProfile): void {
   Buffer.poolSize = bufferPoolBytes
   prepareToFreeBuffers()
-  const hasMaglev = Number.parseInt(process.versions.node, 10) >= firstReleaseWithMaglev
   const given = process.execArgv.map(flagName)
   for (const flag of [
     `--heap-growing-percent=${heapGrowingPercent}`,
     ...(optimizesForSize ? ['--optimize-for-size'] : []),
-    ...(hasMaglev ? compilerFlags : []),
+    ...compilerFlags,
   ])
     if (!given.includes(flagName(flag))) setFlagsFromString(flag)
 }
