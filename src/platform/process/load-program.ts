@@ -7,7 +7,7 @@
  */
 import { isAscii } from 'node:buffer'
 import { readFileSync } from 'node:fs'
-import nodeModule from 'node:module'
+import { createRequire, enableCompileCache, flushCompileCache } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -42,11 +42,6 @@ interface CompiledScript {
   readonly workloads: string[]
 }
 
-/** Node.js 20 has neither function. */
-const compileCache = nodeModule as {
-  enableCompileCache?: (directory: string) => unknown
-  flushCompileCache?: () => void
-}
 const debug = debuglog('keelson')
 /** Windows has no user IDs, and so gets no cache. */
 const uid = process.geteuid?.()
@@ -60,17 +55,17 @@ export async function loadProgram<Exports>(
   // A script loads packages with `require`, which `--no-experimental-require-module` forbids for those that are ES modules.
   if (!process.features.require_module) return { exports: await importModules(), saveCodeCache: () => undefined }
   const directory = openUserDirectory()
-  if (directory !== undefined) compileCache.enableCompileCache?.(directory)
+  if (directory !== undefined) enableCompileCache(directory)
   const savers: SaveCodeCache[] = []
   const load: LoadScript = (scriptName, sharedModules) => {
     const path = fileURLToPath(new URL(`../../../dist/programs/${scriptName}.cjs`, import.meta.url))
-    const require = nodeModule.createRequire(path)
+    const require = createRequire(path)
     // Node.js applies source maps only to the modules that it loads itself.
     const needsSourceMap = process.sourceMapsEnabled || process.env['NODE_V8_COVERAGE']
     if (needsSourceMap) return (require(path) as ScriptFunction)(require, path, load, sharedModules)
 
     const trainedPath = `${path}.cache`
-    // Each installation has its own caches, and Node.js 20 and 22 need one for each heap size.
+    // Each installation has its own caches, one for each set of V8 flags.
     const userPath = directory && join(directory, `${scriptName}-${hashScript(path)}-${flagsTagAtStart}.cache`)
     const compiled = compile(path, userPath === undefined ? [trainedPath] : [trainedPath, userPath])
     if (isTraining) process.on('exit', () => saveTrainedCache(compiled, trainedPath))
@@ -80,7 +75,7 @@ export async function loadProgram<Exports>(
   }
   const saveCodeCache: SaveCodeCache = (workload) => {
     // Otherwise Node.js writes its new entries only at a regular exit.
-    compileCache.flushCompileCache?.()
+    flushCompileCache()
     for (const save of savers) save(workload)
   }
   return { exports: load(name) as Exports, saveCodeCache }

@@ -1,10 +1,10 @@
 /**
  * Applies the settings that can only be chosen before a process starts. If any would help, the server replaces
- * itself with `execve`, which keeps its process ID. Node.js 20 has no `execve`. Process 1 of a container
- * would lose signals meanwhile, so it starts a child instead.
+ * itself with `execve`, which keeps its process ID. Process 1 of a container would lose signals meanwhile, so
+ * it starts a child instead.
  */
 import { availableParallelism } from 'node:os'
-import { execve } from '../../platform/io/kill-process.ts'
+import { assert } from '../../base/assert.ts'
 import { restartArgv0 } from '../../platform/process/process-name.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
@@ -76,8 +76,9 @@ export async function reexecWithSettings(
   if (process.env[restartedVariable] === String(process.pid))
     return `run Node.js without file capabilities or set-user-ID: the system removed ${assignments.join(' ')}`
   if (!mayRestart) return `set ${assignments.join(' ')}`
-  if (execve === undefined) return `use Node.js 24, or set ${assignments.join(' ')}`
   const args = [...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
   const env = { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) }
-  return isProcessOne ? continueInChild(args, env) : execve(process.execPath, [restartArgv0, ...args], env)
+  if (isProcessOne) return continueInChild(args, env)
+  assert(process.execve !== undefined, 'every supported platform has execve')
+  return process.execve(process.execPath, [restartArgv0, ...args], env)
 }

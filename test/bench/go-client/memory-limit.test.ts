@@ -9,7 +9,6 @@ import { MiB, runIsolated } from './run.ts'
 
 test('a member in a cgroup of 512 MiB survives all overloads together, and frees their memory', async (t) => {
   if (!hasGo()) return t.skip('the load generators need Go')
-  if (!('execve' in process)) return t.skip('the server needs Node.js 22.15 to tune malloc')
   const created = MemoryCgroup.create(512 * MiB)
   if (typeof created === 'string') return t.skip(created)
   await using cgroup = created

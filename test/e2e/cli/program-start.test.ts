@@ -28,7 +28,7 @@ for (const told of [false, true]) {
       args: ['--name=last'],
     })
     assert.equal(readFileSync(`/proc/${server.pid}/comm`, 'utf8'), 'etcd\n')
-    const separator = told || !('execve' in process) ? ' ' : '\0'
+    const separator = told ? ' ' : '\0'
     const words = readFileSync(`/proc/${server.pid}/cmdline`, 'utf8').replace(/\0+$/, '').split(separator)
     assert.deepEqual([words[0], words.at(-1)], [program, '--name=last'])
   })

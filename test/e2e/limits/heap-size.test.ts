@@ -9,11 +9,11 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 const sizeMiB = largerHeapMiB(memoryLimits(), -1)
 const skip = (process.platform !== 'linux' || sizeMiB === undefined) && 'needs Linux with memory for a larger heap'
 
-test('the server raises its heap limit under the same process ID, or logs the option to set', { skip }, async () => {
+test('the server raises its heap limit under the same process ID', { skip }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--quota-backend-bytes=-1'] })
-  const evidence = 'execve' in process ? readFileSync(`/proc/${server.pid}/cmdline`, 'utf8') : server.transcript()
-  assert.ok(evidence.includes(`--max-old-space-size=${sizeMiB}`), evidence)
+  const commandLine = readFileSync(`/proc/${server.pid}/cmdline`, 'utf8')
+  assert.ok(commandLine.includes(`--max-old-space-size=${sizeMiB}`), commandLine)
   using client = new TestClient(server.endpoint)
   await client.put('k', 'v')
   assert.deepEqual(await server.stop(), { code: 0, signal: null })
@@ -26,5 +26,5 @@ test('the server restarts at most once, even if a setting is removed from its en
     args: ['--memory-limit-bytes=512MiB'],
     nodeArgs: ['--import=data:text/javascript,delete process.env.MALLOC_TRIM_THRESHOLD_'],
   })
-  assert.match(server.transcript(), 'execve' in process ? /the system removed MALLOC_TRIM/ : /use Node.js 24, or set/)
+  assert.match(server.transcript(), /the system removed MALLOC_TRIM/)
 })

@@ -6,7 +6,6 @@ import { after, before, describe, type TestContext, test } from 'node:test'
 import { cacheReports, copyAsInImage, imageEnvironment } from '../../support/image-programs.ts'
 import { projectRoot } from '../../support/installation.ts'
 import { KeelsonProcess, type StartOptions } from '../../support/keelson-process.ts'
-import { mainRelease } from '../../support/node-releases.mjs'
 import { runCommand } from '../../support/run-command.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -74,9 +73,7 @@ describe('an installation from npm', () => {
   })
 })
 
-const isImagesNode = Number.parseInt(process.versions.node, 10) >= Number.parseInt(mainRelease.node, 10)
-
-describe('the image', { skip: !isImagesNode && 'before Node.js 24, a cache fits only one heap size' }, () => {
+describe('the image', () => {
   const copy = testDirectory({ after })
   const program = join(copy, 'dist/cli/keelson.js')
   const keelsonctl = join(copy, 'dist/cli/keelsonctl.js')

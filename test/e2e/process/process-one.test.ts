@@ -13,19 +13,18 @@ import { container, insideOf, lacksPidNamespaces as skip } from '../../support/p
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-const lacksExecve = !('execve' in process) && 'needs a Node.js with execve'
 const preload = (code: string): string => `--import=data:text/javascript,${encodeURIComponent(code)}`
 /** With a memory limit, the server restarts itself to set the allocator's thresholds. */
 const restarts = ['--memory-limit-bytes=512MiB']
 
-test('a signal just before execve stops the server', { skip: lacksExecve }, async (t) => {
+test('a signal just before execve stops the server', async (t) => {
   const code = `const { execve } = process
     process.execve = (...args) => { process.kill(process.pid, 'SIGTERM'); execve(...args) }`
   await using server = KeelsonProcess.spawn({ dataDir: testDirectory(t), args: restarts, nodeArgs: [preload(code)] })
   assert.deepEqual(await server.ended(), { code: null, signal: 'SIGTERM' })
 })
 
-test('a signal stops process 1 while the restarted server has no handler', { skip: skip || lacksExecve }, async (t) => {
+test('a signal stops process 1 while the restarted server has no handler', { skip }, async (t) => {
   const code = `const first = process.env._KEELSON_RESTARTED
     if (first !== undefined) process.kill(Number(first), 'SIGTERM')`
   const options = { args: restarts, nodeArgs: [preload(code)], wrapper: container }
@@ -86,10 +85,10 @@ test("the image's commands stop a program that has no handler yet", { skip: skip
   assert.equal((await command.ended()).code, 143)
 })
 
-for (const usesExecve of [true, false]) {
-  const name = `process 1 kills itself while a pool thread is blocked, ${usesExecve ? 'with' : 'without'} execve`
-  test(name, { skip: skip || (usesExecve && lacksExecve) }, async (t) => {
-    const code = `${usesExecve ? '' : 'delete process.execve'}
+for (const execveWorks of [true, false]) {
+  const name = `process 1 kills itself while a pool thread is blocked, ${execveWorks ? 'with execve' : 'even if execve fails'}`
+  test(name, { skip }, async (t) => {
+    const code = `${execveWorks ? '' : "process.execPath = '/missing'"}
       const { killProcess } = await import('${new URL('../../../dist/platform/io/kill-process.js', import.meta.url)}')
       const { open } = await import('node:fs/promises')
       open('fifo')
@@ -101,7 +100,7 @@ for (const usesExecve of [true, false]) {
     await using stuck = new LoggedProcess(words, { cwd: testDirectory(t) })
     const exit = await stuck.ended()
     assert.deepEqual(stuck.stdout, ['exiting'])
-    if (usesExecve) assert.equal(exit.code, 137)
+    if (execveWorks) assert.equal(exit.code, 137)
     else assert.notEqual(exit.signal, null)
   })
 }
