@@ -43,10 +43,7 @@ export interface ClientPortOptions {
   readonly log: Log
   /** Defaults to the limit for clients. */
   readonly limit?: ConnectionLimit
-  /**
-   * Lets several processes listen on one address, with the kernel distributing connections. Requires Node.js 22.12 or
-   * later.
-   */
+  /** Lets several processes listen on one address, with the kernel distributing connections. */
   readonly reusePort?: boolean
   /** Timeout for a connection's first bytes, and for the headers of an HTTP/1 request. */
   readonly firstBytesTimeoutMs?: number
@@ -76,15 +73,6 @@ const checkIntervalMs = 5_000
 /** TCP keepalive after 30 seconds, as in etcd. */
 const keepAlive = { keepAlive: true, keepAliveInitialDelay: 30_000 }
 
-/** Node 20's type definitions lack this option. */
-const reusePort = { reusePort: true }
-
-/** True if this Node version supports `reusePort` in `net.Server.listen`. */
-export function canReusePort(version = process.versions.node): boolean {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  return major === 22 ? minor >= 12 : major > 22
-}
-
 /** @throws Error that names the address */
 export async function listenForClients(
   server: Server,
@@ -92,7 +80,7 @@ export async function listenForClients(
   options: Pick<ClientPortOptions, 'log' | 'reusePort'>,
 ): Promise<void> {
   const at = formatListenAddress(address)
-  await listen(server, options.reusePort === true ? { ...address, ...reusePort } : address, {
+  await listen(server, options.reusePort === true ? { ...address, reusePort: true } : address, {
     onWait: () => options.log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
   }).catch(({ message }: Error) => {
     throw new Error(`cannot listen on ${at}: ${message}`)

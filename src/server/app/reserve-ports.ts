@@ -9,7 +9,7 @@ import { dirname, resolve, sep } from 'node:path'
 import { listenForPeers } from '../../consensus/peer/peer-server.ts'
 import { canBind } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { canReusePort, listenForClients } from '../../protocols/rpc/client-port.ts'
+import { listenForClients } from '../../protocols/rpc/client-port.ts'
 import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
 import { memberDirectory } from '../member/data-files.ts'
@@ -27,8 +27,6 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
     listenClientHttpUrls,
     listenClientUrls,
   } = config
-  if (reusePort && !canReusePort())
-    throw new Error(`--socket-reuse-port needs Node.js 22.12 or newer, this is ${process.versions.node}`)
   const peerPorts: Server[] = []
   const clientPorts: Server[] = []
   try {

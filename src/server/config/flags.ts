@@ -115,7 +115,7 @@ export const flags = {
   'grpc-keepalive-min-time': member(duration, 5 * second, 'Minimum interval between client pings.'),
   'grpc-keepalive-interval': member(duration, 2 * 60 * minute, 'Idle time after which the server pings a client. 0 disables these pings. With --grpc-host=grpc-js, a client that is silent for a minute or two is always pinged, and has a minute to respond.'),
   'grpc-keepalive-timeout': member(duration, 20 * second, 'How long the server waits for a ping response. 0 disables the timeout.'),
-  'socket-reuse-port': member(bool, false, 'Listen for clients with SO_REUSEPORT; needs Node.js 22.12 or newer.', { file: 'socket-options.reuse-port' }),
+  'socket-reuse-port': member(bool, false, 'Listen for clients with SO_REUSEPORT.', { file: 'socket-options.reuse-port' }),
   'socket-reuse-address': member(bool, false, 'Listen with SO_REUSEADDR, which Node.js always does.', { file: 'socket-options.reuse-address' }),
   'raft-read-timeout': member(duration, 5 * second, 'Read timeout of connections between members.', { ignored: true, file: null }),
   'raft-write-timeout': member(duration, 5 * second, 'Write timeout of connections between members.', { ignored: true, file: null }),

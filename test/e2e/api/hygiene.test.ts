@@ -8,7 +8,6 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import * as grpc from '@grpc/grpc-js'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
-import { canReusePort } from '../../../src/protocols/rpc/client-port.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -138,20 +137,14 @@ test('profiles are served only with the flag, at any log level, and never on the
   assert.equal(await statusOf(['--enable-pprof'], true), 404)
 })
 
-test('--socket-reuse-port works where Node.js supports it, and fails with a clear error elsewhere', async () => {
+test('--socket-reuse-port lets two servers listen on one port', async () => {
   await using data = await temporaryDirectory()
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`
   const flags = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, '--socket-reuse-port']
-  if (canReusePort()) {
-    await using first = await KeelsonProcess.start({ dataDir: `${data.path}/1`, args: flags })
-    await using second = await KeelsonProcess.start({ dataDir: `${data.path}/2`, args: flags })
-    assert.equal(first.endpoint, second.endpoint)
-  } else {
-    await using refused = KeelsonProcess.spawn({ dataDir: data.path, args: flags })
-    assert.equal((await refused.ended()).code, 1)
-    assert.match(refused.transcript(), /--socket-reuse-port needs Node\.js 22\.12 or newer/)
-  }
+  await using first = await KeelsonProcess.start({ dataDir: `${data.path}/1`, args: flags })
+  await using second = await KeelsonProcess.start({ dataDir: `${data.path}/2`, args: flags })
+  assert.equal(first.endpoint, second.endpoint)
 })
 
 test('GODEBUG=http2debug=2 prints the headers of every call, even if they repeat the previous ones', async () => {
