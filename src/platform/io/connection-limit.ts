@@ -36,8 +36,7 @@ export class ConnectionLimit {
     this.open += change
     const own = this.#servers.get(server)
     if (own !== undefined) this.#servers.set(server, own + change)
-    // Node.js 20 reads 0 as "no limit", so every listener may keep one connection.
-    for (const [each, count] of this.#servers) each.maxConnections = Math.max(1, count + this.max - this.open)
+    for (const [each, count] of this.#servers) each.maxConnections = count + this.max - this.open
   }
 
   #onRejected(log: WarningLog): void {

@@ -65,11 +65,7 @@ test('errorCode: returns the code of a file system error, and undefined otherwis
 })
 
 test('real files: free space is counted in blocks, not in the transfer size of virtiofs', async (t) => {
-  const realBlockBytes = fs.statfsSync(directory).bsize
-  let reported: object = { bavail: 10, bsize: 2 ** 20, frsize: 512 }
+  const reported = { bavail: 10, bsize: 2 ** 20, frsize: 512 }
   t.mock.method(fs, 'statfs', (_path: string, done: (error: null, stats: object) => void) => done(null, reported))
   assert.equal(await realFiles.freeBytes?.(directory), 5120)
-  // Node.js 20 has no `frsize`.
-  reported = { bavail: 10, bsize: 2 ** 20 }
-  assert.equal(await realFiles.freeBytes?.(directory), 10 * (process.platform === 'linux' ? realBlockBytes : 2 ** 20))
 })

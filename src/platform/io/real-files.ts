@@ -15,7 +15,6 @@ import { lockFile } from './file-lock.ts'
 import { errorCode, type FileOpenOptions, type FileStat, type Files, type OpenFile } from './files.ts'
 
 const hasStrongDsync = process.platform === 'linux'
-const usualBlockBytes = 4096
 
 const openFd = promisify(fs.open)
 const closeFd = promisify(fs.close)
@@ -59,10 +58,8 @@ export const realFiles: Files = {
 
   async freeBytes(path) {
     // Blocks are counted in units of `frsize`. `bsize` is the preferred transfer size, which is 1 MiB on virtiofs.
-    const { bavail, bsize, frsize }: fs.StatsFs & { frsize?: number } = await promisify(fs.statfs)(path)
-    if (frsize !== undefined || bsize <= usualBlockBytes) return bavail * (frsize || bsize)
-    const { readBlockBytes } = await import('./block-size.ts')
-    return bavail * ((await readBlockBytes(path)) ?? bsize)
+    const { bavail, bsize, frsize } = await promisify(fs.statfs)(path)
+    return bavail * (frsize || bsize)
   },
 
   async syncDirectory(path) {
