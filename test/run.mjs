@@ -97,7 +97,7 @@ await compile()
 const atOnce = numberOf('--test-concurrency', 2 * availableParallelism())
 const timeoutMs = numberOf('--test-timeout', 15 * 60_000)
 const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|only)/.test(option))
-// Node.js 20 treats a file as a test too, and skips it entirely unless its name matches a pattern.
+// Node.js treats a file as a test too, and skips it entirely unless its name matches a pattern.
 if (options.some((option) => option.startsWith('--test-name-pattern')))
   options.push('--test-name-pattern=\\.test\\.js$')
 const words = [
@@ -106,8 +106,6 @@ const words = [
   ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
   ...[atOnce, timeoutMs, ...files.map((file) => (sourceFiles.includes(file) ? compiledPath(file) : file))],
 ]
-// Node.js 20 parses all CAs at each start if this is set, which takes longer than most unit tests. They download nothing.
-if (files.every((file) => stageOf(file) === firstStage)) delete inherited.NODE_EXTRA_CA_CERTS
 const child = spawn(process.execPath, words, {
   stdio: 'inherit',
   env: { KEELSON_VERIFY: '1', NODE_COMPILE_CACHE: join(root, '.cache/v8'), ...inherited },

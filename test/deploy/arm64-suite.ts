@@ -67,13 +67,7 @@ if (!existsSync(join(projectRoot, 'dist/native/linux-arm64.node')))
   run(projectRoot, process.execPath, 'deploy/rocksdb/cross-compile.mjs')
 
 test("the engine's contract tests pass on arm64", () => {
-  run(
-    projectRoot,
-    emulator,
-    ...emulatedNode,
-    '--experimental-transform-types',
-    'src/storage/engine/rocksdb/rocksdb.test.ts',
-  )
+  run(projectRoot, emulator, ...emulatedNode, 'src/storage/engine/rocksdb/rocksdb.test.ts')
 })
 
 test('a data directory moves from x64 to the package on arm64, and back', async (t) => {

@@ -46,7 +46,7 @@ subscribe('child_process', ({ process: child }) => {
   child.once('close', () => children.delete(child))
 })
 
-/** Node.js 22 and later apply the timeout to each test, so it ends neither a file that leaves a handle open nor an endless loop. */
+/** Node.js applies the timeout to each test, so it ends neither a file that leaves a handle open nor an endless loop. */
 function killHungFile(path) {
   for (const child of children) {
     if (!child.spawnargs.some((word) => resolve(word) === resolve(path))) continue

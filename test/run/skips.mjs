@@ -6,13 +6,6 @@ const allowedSkips = [
   // The nightly stages `kubernetes-full` and `variants` run these tests.
   ['test/k8s/', 'only in the full form'],
   ['', 'only in the full form: npm test -- --full'],
-  // The nightly stage `node` runs this test.
-  ['src/protocols/rpc/dead-connections.test.ts', 'only Node.js 20'],
-  // Every newer Node.js runs these tests.
-  ['test/buffers/', 'Node.js 20 frees no Buffer'],
-  ['src/server/app/runtime-profile.test.ts', 'Node.js 20 frees no Buffer'],
-  // The nightly stage `node` also runs this file on releases that the image does not use.
-  ['test/e2e/process/code-caches.test.ts', 'before Node.js 24'],
   // Containers often have IPv6 disabled.
   ['src/kubernetes/controller/', 'no IPv6 loopback address'],
   // The clone may be in a directory that only root can read.

@@ -1,9 +1,8 @@
 /**
  * Detects connections that appear open but are dead.
  *
- * After some client protocol errors, such as a frame of the wrong size, Node's HTTP/2 session sends GOAWAY and stops
- * reading without emitting an event (seen on Node 20). When the client then closes, the socket stays half-closed
- * forever. So a connection that was silent for a whole interval is pinged, and destroyed if it has not responded by the
+ * A client that vanishes without closing its connection, or stops responding, would keep its HTTP/2 session open.
+ * So a connection that was silent for a whole interval is pinged, and destroyed if it has not responded by the
  * next check. An idle but live client responds, at a cost of 17 bytes per minute.
  */
 import type { Http2Server, Http2Session } from 'node:http2'
