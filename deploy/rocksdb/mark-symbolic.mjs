@@ -1,7 +1,7 @@
 /**
- * Patches the prebuilt glibc binary of `rocksdb` 5.2.1 so that Node.js 21 and later can load it.
+ * Patches the prebuilt glibc binary of `rocksdb` 5.2.1 so that Node.js can load it.
  *
- * The binary uses the old `std::string` ABI of libstdc++ and runs a `std::regex` in a static initializer. Node.js 21 and later export
+ * The binary uses the old `std::string` ABI of libstdc++ and runs a `std::regex` in a static initializer. Node.js exports
  * weak symbols of the same names with the new ABI. The dynamic linker prefers those, and the initializer aborts in `free`
  * (Level/rocksdb#228, nodejs/node#52436). A shared object marked `DT_SYMBOLIC` resolves symbols in itself first.
  */

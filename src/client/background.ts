@@ -21,7 +21,7 @@ function getChildScopes(parent: AbortSignal): Set<AbortScope> {
 
 /**
  * An abort controller that also aborts when any of its parent signals does. Once aborted or disposed of, the scope
- * detaches from its parents. `AbortSignal.any` cannot detach, so on Node.js 20 it leaks memory in a long-lived parent.
+ * detaches from its parents. A scope built on `AbortSignal.any` takes more than twice the CPU time.
  */
 export class AbortScope extends AbortController implements Disposable {
   constructor(...parents: readonly (AbortSignal | undefined)[]) {

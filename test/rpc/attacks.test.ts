@@ -30,7 +30,7 @@ import {
   uint32,
 } from '../support/rpc/raw-connection.ts'
 
-// Deployments limit V8's young generation (runtime-environment.ts). By default, Node.js 24 grows it by over 100 MB.
+// Deployments limit V8's young generation (runtime-environment.ts). Measured on Node.js 24, the default grows it by over 100 MB.
 setFlagsFromString('--semi-space-growth-factor=1')
 
 const openGate: CallInterceptor = { unary: () => undefined, stream: () => undefined }

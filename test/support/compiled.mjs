@@ -1,6 +1,6 @@
 /**
  * The compiled copy of the TypeScript files, from which tests run. It has the layout of the repository, so Node.js needs no loader
- * hook. On Node.js 20, a hook runs on a thread of its own, and costs more than most test files.
+ * hook, and no test process compiles a module again.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'

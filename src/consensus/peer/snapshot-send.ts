@@ -70,7 +70,7 @@ export async function sendSnapshot(options: SendSnapshotOptions): Promise<void> 
   const send = async (part: Buffer): Promise<boolean> => {
     const head = writer.encodeLengthPrefix(part)
     options.onBytes(head.length + part.length)
-    // Do not cork the request: Node.js 22.22 and 24.16 never emit `drain` for corked writes (nodejs/node#60432).
+    // Do not cork the request: Node.js 26.15 stops emitting `drain` after corked writes (nodejs/node#60432).
     request.write(head)
     const hasCapacity = request.write(part)
     if (!hasCapacity) while (outcome === undefined && request.writableNeedDrain) await next()

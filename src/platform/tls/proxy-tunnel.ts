@@ -1,6 +1,6 @@
 /**
  * Tunnels through an HTTP or SOCKS proxy. The usual agent packages hand a socket to its request during the TLS handshake, and
- * Node.js 24 then rejects the socket if the server has already responded.
+ * Node.js then rejects the socket if the server has already responded (seen on Node.js 24).
  */
 import { once } from 'node:events'
 import type { Agent, IncomingMessage } from 'node:http'
