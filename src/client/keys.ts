@@ -98,7 +98,7 @@ function toBytes(what: 'key' | 'value', given: unknown): Uint8Array {
 
 /** Encodes as UTF-8. Rejects a lone surrogate, which UTF-8 cannot represent and `Buffer.from` would replace. */
 function encodeString(what: 'key' | 'value', text: string): Buffer {
-  if ((text as string & { isWellFormed(): boolean }).isWellFormed()) return Buffer.from(text)
+  if (text.isWellFormed()) return Buffer.from(text)
   const index = text.search(/\p{Surrogate}/u)
   throw new TypeError(`a ${what} must be valid Unicode, got a lone surrogate at index ${index}: pass bytes instead`)
 }

@@ -89,10 +89,7 @@ test('an unexpected error keeps its message', { timeout }, async () => {
 })
 
 test('calls are rejected if unknown, too large, too many or from a non-member', { timeout }, async () => {
-  let release: () => void = () => undefined
-  const released = new Promise<void>((resolve) => {
-    release = resolve
-  })
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
   const wait: PeerRpc = { from: 'members', handle: () => released.then(() => Buffer.alloc(0)) }
   const [one, two] = await startPair({ echo, wait }, { callBytesMax: 1000, callsInFlight: 1 })
   const none = Buffer.alloc(0)
@@ -162,16 +159,13 @@ test('calls to a stopped or unknown member fail as unreachable', { timeout }, as
 })
 
 test('a call times out, and its handler is aborted', { timeout }, async () => {
-  let aborted: () => void = () => undefined
-  const heard = new Promise<void>((resolve) => {
-    aborted = resolve
-  })
+  const { promise: heard, resolve: aborted } = Promise.withResolvers<void>()
   let handled = false
   const never: PeerRpc = {
     from: 'members',
     handle: (_from, _body, signal) => {
       handled = true
-      signal.addEventListener('abort', aborted)
+      signal.addEventListener('abort', () => aborted())
       return new Promise(() => undefined)
     },
   }

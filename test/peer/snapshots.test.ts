@@ -134,10 +134,7 @@ test('a connection that breaks mid-transfer fails on both sides', { timeout }, a
 
 test('a failing source aborts the transfer, and nothing is installed', { timeout }, async () => {
   let installed = false
-  let began: () => void = () => undefined
-  const begun = new Promise<void>((resolve) => {
-    began = resolve
-  })
+  const { promise: begun, resolve: began } = Promise.withResolvers<void>()
   const { one, two } = await startPair(async (_from, _meta, chunks) => {
     began()
     for await (const chunk of chunks) assert.ok(chunk.length > 0)
@@ -261,10 +258,7 @@ test('a stalled receiver times out', { timeout }, async () => {
 })
 
 test('only one snapshot at a time is sent to a member or received by it', { timeout }, async () => {
-  let release: () => void = () => undefined
-  const released = new Promise<void>((resolve) => {
-    release = resolve
-  })
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
   const { one, two } = await startPair(async (_from, _meta, chunks) => {
     for await (const chunk of chunks) assert.ok(chunk.length > 0)
     await released

@@ -33,10 +33,10 @@ const statusTimeoutMs = 2_000
 
 /** Runs until a signal or a fatal error, and returns the exit code. All errors are logged. */
 export async function runController(config: ControllerConfig, logger: Logger): Promise<number> {
-  let requestShutdown: (cause: { readonly fatal?: unknown; readonly signal?: string }) => void = () => undefined
-  const shutdownRequested = new Promise<{ readonly fatal?: unknown; readonly signal?: string }>((resolve) => {
-    requestShutdown = resolve
-  })
+  const { promise: shutdownRequested, resolve: requestShutdown } = Promise.withResolvers<{
+    readonly fatal?: unknown
+    readonly signal?: string
+  }>()
   listenToSignals((signal) => requestShutdown({ signal }))
   process.on('uncaughtException', (fatal) => requestShutdown({ fatal }))
   process.on('unhandledRejection', (fatal) => requestShutdown({ fatal }))

@@ -22,10 +22,7 @@ type Options = Pick<AuditLogOptions, 'level' | 'onFailure'> & Partial<AuditLogOp
 function createAuditLog(options: Options, clientId = 'user:ann', hasAuth = true) {
   const clock = new SimulatedClock()
   let text = ''
-  let unblock = (): void => undefined
-  const unblocked = new Promise<void>((resolve) => {
-    unblock = resolve
-  })
+  const { promise: unblocked, resolve: unblock } = Promise.withResolvers<void>()
   const write = async (lines: Buffer): Promise<void> => {
     await unblocked
     text += lines.toString()

@@ -155,10 +155,7 @@ test('headers become metadata, so a call that requires a leader fails without on
 })
 
 test("the client's timeout is honored", async (t) => {
-  let onAsked: (deadlineMs: number | undefined) => void = () => undefined
-  const asked = new Promise<number | undefined>((resolve) => {
-    onAsked = resolve
-  })
+  const { promise: asked, resolve: onAsked } = Promise.withResolvers<number | undefined>()
   const { post, timers } = await serving(t, { backend: { propose: (_request, call) => onAsked(call.deadlineMs) } })
   const answer = post('/v3/kv/put', '{"key":"YQ=="}', { 'Grpc-Timeout': '250m' })
   assert.equal(await asked, 250)
@@ -169,14 +166,8 @@ test("the client's timeout is honored", async (t) => {
 test('a lock request that times out leaves the queue', async (t) => {
   const key = 'l/5'
   const older = { ...kv, key: 'l/4' }
-  let onWatched: () => void = () => undefined
-  const watched = new Promise<void>((resolve) => {
-    onWatched = resolve
-  })
-  let onLeft: () => void = () => undefined
-  const left = new Promise<void>((resolve) => {
-    onLeft = resolve
-  })
+  const { promise: watched, resolve: onWatched } = Promise.withResolvers<void>()
+  const { promise: left, resolve: onLeft } = Promise.withResolvers<void>()
   const { post, timers } = await serving(t, {
     backend: {
       range: () => ({ revision: 7, kvs: [older], more: false, count: 1 }),
@@ -236,10 +227,7 @@ test('calls are counted like gRPC calls', async (t) => {
 
 test('a watch streams one object per line until the client disconnects', async (t) => {
   const asked: unknown[] = []
-  let onClosed: () => void = () => undefined
-  const closed = new Promise<void>((resolve) => {
-    onClosed = resolve
-  })
+  const { promise: closed, resolve: onClosed } = Promise.withResolvers<void>()
   const message: WatchMessage = {
     watchId: 3,
     revision: 7,

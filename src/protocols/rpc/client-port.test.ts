@@ -225,10 +225,7 @@ test('hundreds of idle connections are accepted and released', async (t) => {
 })
 
 test('draining closes idle connections, finishes requests in flight, and frees the port', async (t) => {
-  let finish: () => void = () => undefined
-  const started = new Promise<void>((resolve) => {
-    finish = resolve
-  })
+  const { promise: started, resolve: finish } = Promise.withResolvers<void>()
   let answer: () => void = () => undefined
   const { clientPort, port } = await listening(t, {
     http: (_request, response) => {
@@ -311,18 +308,12 @@ test('an address that serves both TLS and plaintext leaks no connection, however
 
 test('draining closes a stream that never finishes', async (t) => {
   const openGate = { unary: () => undefined, stream: () => undefined }
-  let onOpened: () => void = () => undefined
-  const opened = new Promise<void>((resolve) => {
-    onOpened = resolve
-  })
+  const { promise: opened, resolve: onOpened } = Promise.withResolvers<void>()
   const watch = (stream: { onEnd(listener: () => void): void }): void => {
     onOpened()
     stream.onEnd(() => onEnded())
   }
-  let onEnded: () => void = () => undefined
-  const ended = new Promise<void>((resolve) => {
-    onEnded = resolve
-  })
+  const { promise: ended, resolve: onEnded } = Promise.withResolvers<void>()
   const { clientPort, port } = await listening(t, { grpc: grpcHost([hostService(WatchService, { watch }, openGate)]) })
   const session = connectHttp2(`http://127.0.0.1:${port}`)
   session.on('error', () => undefined)

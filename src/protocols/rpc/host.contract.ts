@@ -418,14 +418,8 @@ export function hostContract(name: string, Host: HostClass): void {
   })
 
   test(`${name}: client cancellation closes the stream and counts as Canceled`, async (t) => {
-    let onHandled: (code: number) => void = () => undefined
-    const handled = new Promise<number>((resolve) => {
-      onHandled = resolve
-    })
-    let onEnd: () => void = () => undefined
-    const ended = new Promise<void>((resolve) => {
-      onEnd = resolve
-    })
+    const { promise: handled, resolve: onHandled } = Promise.withResolvers<number>()
+    const { promise: ended, resolve: onEnd } = Promise.withResolvers<void>()
     const { client } = await hosted(t, {
       observer: { onHandled: (_path, code) => onHandled(code) },
       watch: (stream) => {
@@ -443,10 +437,7 @@ export function hostContract(name: string, Host: HostClass): void {
   })
 
   test(`${name}: a client that does not read causes backpressure until it reads`, async (t) => {
-    let onFull: () => void = () => undefined
-    const full = new Promise<void>((resolve) => {
-      onFull = resolve
-    })
+    const { promise: full, resolve: onFull } = Promise.withResolvers<void>()
     let written = 0
     const total = 200
     const { client } = await hosted(t, {
@@ -477,10 +468,7 @@ export function hostContract(name: string, Host: HostClass): void {
 
   test(`${name}: draining lets calls in flight finish and rejects new ones`, async (t) => {
     let answer: () => void = () => undefined
-    let onCall: () => void = () => undefined
-    const called = new Promise<void>((resolve) => {
-      onCall = resolve
-    })
+    const { promise: called, resolve: onCall } = Promise.withResolvers<void>()
     const { client, host } = await hosted(t, {
       put: (_request, call) => {
         answer = () => call.reply({ header: { revision: 9 } })

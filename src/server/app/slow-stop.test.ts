@@ -8,10 +8,7 @@ test('a hung shutdown logs a warning, and the next signal kills the process', as
   const clock = new SimulatedClock()
   const process = new EventEmitter()
   const told: string[] = []
-  let end = (): void => undefined
-  const stopped = new Promise<void>((resolve) => {
-    end = resolve
-  })
+  const { promise: stopped, resolve: end } = Promise.withResolvers<void>()
   const logger = { warn: (message: string) => void told.push(message) }
   const stop = stopOrKill(stopped, { clock, logger, process, kill: () => told.push('killed') })
   process.emit('SIGTERM')

@@ -21,20 +21,12 @@ const entryAt = (index: number, term: number, bytes: number): LogEntry => {
 /** Reads as a leader does: again after each finished read. */
 async function read({ history }: Wal, index: number, failures: unknown[] = []) {
   for (;;) {
-    const { promise, resolve } = deferred()
+    const { promise, resolve } = Promise.withResolvers<void>()
     history.listener = { onRead: resolve, onReadFailed: (error) => failures.push(error) }
     const result = history.read(index)
     if (result !== 'unavailable') return result
     await promise
   }
-}
-
-function deferred() {
-  let resolve = (): void => {}
-  const promise = new Promise<void>((done) => {
-    resolve = done
-  })
-  return { promise, resolve }
 }
 
 test('a finished read frees its slot, so a block can be read any number of times', async () => {

@@ -118,10 +118,7 @@ async function runInteractive(session: Session): Promise<void> {
   const client = await session.client()
   const watches: Watch[] = []
   const lines = session.stdinLines()[Symbol.asyncIterator]()
-  let fail: (error: unknown) => void = () => {}
-  const failed = new Promise<never>((_, reject) => {
-    fail = reject
-  })
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>()
   for (;;) {
     const next = await Promise.race([lines.next(), failed])
     if (next.done === true) {

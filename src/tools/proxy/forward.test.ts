@@ -172,10 +172,7 @@ test('a response stream waits for a slow client and closes when the member close
   )
   const stream = new FakeStream<never, SnapshotResponseInit>()
   stream.roomFor = 1
-  let onFull: () => void = () => undefined
-  const full = new Promise<void>((resolve) => {
-    onFull = resolve
-  })
+  const { promise: full, resolve: onFull } = Promise.withResolvers<void>()
   const write = stream.write.bind(stream)
   stream.write = (response) => {
     const hasRoom = write(response)

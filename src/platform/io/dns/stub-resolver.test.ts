@@ -48,7 +48,7 @@ test('search domains are tried in order, before or after the name as ndots says'
 })
 
 test('unanswered names do not delay another name', async () => {
-  const { promise: released, resolve: release } = withResolvers<Reply>()
+  const { promise: released, resolve: release } = Promise.withResolvers<Reply>()
   using dns = await startDnsServer((name, type) => (name === 'up' ? zoneOf({ up: '127.0.0.1' })(name, type) : released))
   const resolver = resolverFor([dns])
   const waiting = Promise.allSettled(Array.from({ length: 40 }, (_, i) => resolver.addressesOf(`down${i}`)))
@@ -58,7 +58,7 @@ test('unanswered names do not delay another name', async () => {
 })
 
 test('a response that arrives after a retransmission is accepted', async () => {
-  const { promise: retransmitted, resolve } = withResolvers<void>()
+  const { promise: retransmitted, resolve } = Promise.withResolvers<void>()
   let queries = 0
   using dns = await startDnsServer(async (_name, type) => {
     if (type !== 'A') return []
@@ -88,7 +88,7 @@ for (const first of ['silent', 'SERVFAIL'] as const) {
 }
 
 test('a fallback server that does not know a name does not overrule a slow first server', async () => {
-  const { promise: fallbackAsked, resolve } = withResolvers<void>()
+  const { promise: fallbackAsked, resolve } = Promise.withResolvers<void>()
   let asked = 0
   using fallback = await startDnsServer(() => {
     if (++asked === 2) setImmediate(() => setImmediate(resolve))
@@ -118,11 +118,3 @@ test('a reverse lookup queries the PTR record', async () => {
   assert.deepEqual(await resolverFor([dns]).namesOf('127.0.0.4'), ['m4.db'])
   assert.equal(reverseName('2001:db8::a'), `a.${'0.'.repeat(23)}8.b.d.0.1.0.0.2.ip6.arpa`)
 })
-
-function withResolvers<T>() {
-  let resolve: (value: T) => void = () => undefined
-  const promise = new Promise<T>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
-}

@@ -200,10 +200,7 @@ test('headers inside a transaction have only the revision, and those of nested t
 })
 
 test('a physical compaction responds after the rows are deleted, and any other responds immediately', async () => {
-  let finish: () => void = () => undefined
-  const finished = new Promise<void>((resolve) => {
-    finish = resolve
-  })
+  const { promise: finished, resolve: finish } = Promise.withResolvers<void>()
   const propose: MemberPort['propose'] = (_request, _call, done) => {
     queueMicrotask(() => done(undefined, { revision: 5, finished } as never))
   }

@@ -203,10 +203,7 @@ test('a late message does not lengthen a restarted lease', async () => {
 
 test('many leases travel in small messages, four at a time, and a stopping member waits for them', async () => {
   const cluster = await setUp({ count: 10_001 })
-  let respond = (): void => undefined
-  const response = new Promise<void>((resolve) => {
-    respond = resolve
-  })
+  const { promise: response, resolve: respond } = Promise.withResolvers<void>()
   cluster.respond = () => response
   await cluster.elect(1)
   const finished: number[] = []

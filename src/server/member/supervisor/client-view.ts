@@ -20,10 +20,7 @@ export class ClientView {
 
   hide(): void {
     if (this.current === undefined) return
-    let end: () => void = () => undefined
-    const over = new Promise<void>((resolve) => {
-      end = resolve
-    })
+    const { promise: over, resolve: end } = Promise.withResolvers<void>()
     this.#hidden = { predecessor: this.current, over, end }
     this.current = undefined
   }

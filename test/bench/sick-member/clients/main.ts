@@ -10,7 +10,6 @@ import { buildGenerators } from '../../../support/load-generators.ts'
 import { missingRelease, previousProgram, previousRelease } from '../../../support/releases.ts'
 import { commandOutput } from '../../../support/run-command.ts'
 import type { Server } from '../../go-client/run.ts'
-import { Disposables } from './disposables.ts'
 import { libraries } from './libraries.ts'
 import { parseOptions, serverNames, usage } from './options.ts'
 import { findExperience, type Outcome } from './outcome.ts'
@@ -59,7 +58,7 @@ function findServer(name: string): Server {
   return { name, build: { program } }
 }
 
-async function prepareClients(owner: Disposables): Promise<Clients> {
+async function prepareClients(owner: AsyncDisposableStack): Promise<Clients> {
   const selected = libraries.filter(({ name }) => options.clients.includes(name))
   const versions = patroniVersions.filter((version) => options.clients.includes(patroniName(version)))
   const needed = [...selected.flatMap(({ installation }) => installation ?? []), ...versions.map(patroniDirectory)]
@@ -126,7 +125,7 @@ async function runBatch(batch: readonly Trial[], clients: Clients): Promise<Tria
 /** Returns the trials that failed to finish twice. */
 async function measure(): Promise<Trial[]> {
   const servers = options.servers.map(findServer)
-  await using owner = new Disposables()
+  await using owner = new AsyncDisposableStack()
   const clients = await prepareClients(owner)
   const runAll = async (trials: readonly Trial[]): Promise<Trial[]> => {
     const unfinished: Trial[] = []

@@ -3,7 +3,6 @@ import type { TestClient } from '../../../support/client.ts'
 import { TcpProxy } from '../../../support/peer/proxy.ts'
 import type { Member } from '../faulty-cluster.ts'
 import { Application } from './application.ts'
-import { Disposables } from './disposables.ts'
 import { Driver } from './driver.ts'
 import { connections, type Library } from './libraries.ts'
 import { callIntervalMs, type Experience } from './outcome.ts'
@@ -18,7 +17,7 @@ export interface Clients {
 export type Logs = Map<string, () => string>
 
 export class Population implements AsyncDisposable {
-  readonly #owner = new Disposables()
+  readonly #owner = new AsyncDisposableStack()
   readonly #applications: Application[] = []
   readonly #primaries: Primary[] = []
   /** Hide the healthy members from round-robin clients until `begin`. */
@@ -93,6 +92,6 @@ export class Population implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.#owner[Symbol.asyncDispose]()
+    return this.#owner.disposeAsync()
   }
 }

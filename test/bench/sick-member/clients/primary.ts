@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import type { TestClient } from '../../../support/client.ts'
 import { emptyDatabase, PatroniNode, patroniPrograms } from '../../../support/patroni.ts'
-import type { Disposables } from './disposables.ts'
 import type { Experience, Fate } from './outcome.ts'
 import type { Connection } from './protocol.ts'
 import { patroniDirectory } from './tools.ts'
@@ -20,7 +19,10 @@ export interface PatroniRelease {
 export const patroniName = (version: string): string => `patroni-${version}`
 
 /** Creates the files that all runs share. */
-export async function preparePatroni(versions: readonly string[], owner: Disposables): Promise<PatroniRelease[]> {
+export async function preparePatroni(
+  versions: readonly string[],
+  owner: AsyncDisposableStack,
+): Promise<PatroniRelease[]> {
   if (versions.length === 0) return []
   const programs = owner.use(await patroniPrograms()).path
   const database = owner.use(await emptyDatabase(programs)).path

@@ -48,10 +48,7 @@ function awaitedLater<T>(promise: Promise<T>): Promise<T> {
 }
 
 function createGate(): { readonly opened: Promise<void>; readonly open: () => void } {
-  let open = (): void => {}
-  const opened = new Promise<void>((resolve) => {
-    open = resolve
-  })
+  const { promise: opened, resolve: open } = Promise.withResolvers<void>()
   return { opened, open }
 }
 
