@@ -26,7 +26,7 @@ export class Installation {
   /** What the machine needs for the installation. */
   get prerequisite(): string {
     return this.condaPackages === undefined
-      ? 'Python 3.11 or later with venv'
+      ? 'Python 3.15 or later with venv'
       : 'micromamba or conda on the PATH (https://conda-forge.org/download/)'
   }
 

@@ -16,7 +16,7 @@ import { temporaryDirectory } from './temporary-directory.ts'
 
 const run = promisify(execFile)
 /** Where pip installs Patroni, for the Python version in `test/consumers/packages/patroni.conda.txt`. */
-const sitePackages = 'lib/python3.12/site-packages'
+const sitePackages = 'lib/python3.15/site-packages'
 
 /** PostgreSQL does not run as root, so root runs Patroni as `nobody`. */
 const account = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined
