@@ -12,10 +12,10 @@
 #include <unistd.h>
 #include "order.h"
 
-static int is_chosen_thread(void) {
+static bool is_chosen_thread() {
   char name[16] = "";
   const char *prefix = getenv("KEELSON_TEST_THREAD");
-  if (prefix == NULL) return 1;
+  if (prefix == nullptr) return true;
   pthread_getname_np(pthread_self(), name, sizeof name);
   return strncmp(name, prefix, strlen(prefix)) == 0;
 }

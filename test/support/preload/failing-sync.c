@@ -13,7 +13,7 @@
 #include "order.h"
 
 /* Of two threads that sync at once, one removes the order. */
-static int must_fail(int fd) { return is_ordered(fd) && unlink(getenv("KEELSON_TEST_ORDER")) == 0; }
+static bool must_fail(int fd) { return is_ordered(fd) && unlink(getenv("KEELSON_TEST_ORDER")) == 0; }
 
 static int sync_as(const char *name, int fd) {
   if (must_fail(fd)) {

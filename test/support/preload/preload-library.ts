@@ -1,6 +1,6 @@
 /**
  * Loads one of our C libraries into a child process with LD_PRELOAD. This also intercepts native code, such as
- * RocksDB's writes. It needs Linux and a C compiler, and tests must be skipped without them.
+ * RocksDB's writes. It needs Linux and a C23 compiler, and tests must be skipped without them.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -31,7 +31,8 @@ export class PreloadLibrary implements Disposable {
     const folder = mkdtempSync(join(tmpdir(), 'keelson-preloaded-'))
     const library = join(folder, 'preloaded.so')
     const path = fileURLToPath(new URL(source, import.meta.url))
-    const { status, stderr, error } = spawnSync('cc', ['-shared', '-fPIC', '-O1', '-o', library, path, '-ldl'], {
+    const flags = ['-std=gnu23', '-shared', '-fPIC', '-O1']
+    const { status, stderr, error } = spawnSync('cc', [...flags, '-o', library, path, '-ldl'], {
       encoding: 'utf8',
       timeout: defaultLimitMs,
     })

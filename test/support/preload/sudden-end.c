@@ -23,18 +23,18 @@ static long left = -1;
 static char below[4096];
 static int changes = -1;
 
-#define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define REAL(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
 
-static int has_order(void) {
+static bool has_order() {
   const char *order = getenv("KEELSON_TEST_ORDER");
   char path[4096];
-  FILE *file = left >= 0 || order == NULL ? NULL : fopen(order, "r");
-  if (file == NULL) return left >= 0;
+  FILE *file = left >= 0 || order == nullptr ? nullptr : fopen(order, "r");
+  if (file == nullptr) return left >= 0;
   if (fscanf(file, "%ld %4095s", &left, below) != 2) abort();
   fclose(file);
   snprintf(path, sizeof path, "%s.changes", order);
   changes = open(path, O_WRONLY | O_CREAT | O_APPEND, 0600);
-  return 1;
+  return true;
 }
 
 /* Names of locks are no part of what is kept. */
@@ -47,7 +47,7 @@ static void before_change(const char *path) {
     if (readlink(link, directory, sizeof directory - 2) > 0) path = strcat(directory, "/");
   }
   pthread_mutex_lock(&lock);
-  if (has_order() && strncmp(path, below, strlen(below)) == 0 && strstr(path, "/lock.") == NULL) {
+  if (has_order() && strncmp(path, below, strlen(below)) == 0 && strstr(path, "/lock.") == nullptr) {
     if (--left == 0) {
       kill(getpid(), SIGKILL);
       for (;;) pause();
