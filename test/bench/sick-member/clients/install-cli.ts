@@ -16,16 +16,16 @@ function install(directory: string, prerequisite: string, steps: () => boolean):
   process.exitCode = 1
 }
 
-install(jetcdDirectory, 'Maven and JDK 17 or later', () => {
-  const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
+install(jetcdDirectory, 'Maven 3.10 and JDK 25 or later', () => {
+  const goal = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'
   const flags = ['--batch-mode', '--quiet', '--file', driverFile('pom.xml'), `-DoutputDirectory=${jetcdDirectory}`]
   return (
     step('mvn', [...flags, goal]) &&
-    step('javac', ['-cp', jetcdClassPath, '-d', jetcdDirectory, driverFile('JetcdDriver.java')])
+    step('javac', ['--release', '25', '-cp', jetcdClassPath, '-d', jetcdDirectory, driverFile('JetcdDriver.java')])
   )
 })
 
-install(pythonDirectory, 'Python 3.11 or later with venv', () =>
+install(pythonDirectory, 'Python 3.15 or later with venv', () =>
   createVirtualEnvironment(pythonDirectory, driverFile('requirements.txt')),
 )
 
