@@ -22,16 +22,16 @@ function reportFailure(client: string, prerequisite: string): void {
 }
 
 if (!installOnce(pythonDirectory, () => createVirtualEnvironment(pythonDirectory, pythonRequirements))) {
-  reportFailure('Python', 'python3 with venv')
+  reportFailure('Python', 'Python 3.15 or later with venv')
 }
 
 const cargoOptions = { cwd: rustPackage, env: { ...process.env, CARGO_TARGET_DIR: rustDirectory } }
 if (existsSync(rustLoad)) console.log(`${rustDirectory} is already installed`)
 else if (!step('cargo', ['build', '--locked', '--quiet'], cargoOptions)) {
-  reportFailure('Rust', 'cargo and protoc (Debian: protobuf-compiler)')
+  reportFailure('Rust', 'Rust 1.100 or later and protoc (Debian: protobuf-compiler and libprotobuf-dev)')
 }
 
 if (existsSync(etcdBenchmark)) console.log(`${goDirectory} is already installed`)
 else if (!goBuild(goModule, goLoad, '.') || !goBuild(goModule, etcdBenchmark, 'go.etcd.io/etcd/v3/tools/benchmark')) {
-  reportFailure('Go', 'Go on the PATH')
+  reportFailure('Go', 'Go 1.27 or later on the PATH')
 }

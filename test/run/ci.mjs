@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import { readResults, summarize } from '../support/results.mjs'
 import { describeRun, optionForFiles, pending, recordOutcome, rerunOptions } from './history.mjs'
 import { changedPaths, describeSelection, selectTests } from './selection.mjs'
@@ -56,9 +56,10 @@ function run(commandLine, { isCheck = false, files = [], option = rerun } = {}) 
 function install(selected) {
   const names = selected.flatMap((name) => [name, ...(stages[name].toolsOf ?? [])])
   if (selected.some((name) => stages[name].usesImageEngine)) names.push('engine')
-  const isOnPath = (program) => process.env.PATH.split(delimiter).some((folder) => existsSync(join(folder, program)))
+  // A package is recognized by a program on the PATH, or by a file's absolute path.
+  const isPresent = (file) => process.env.PATH.split(delimiter).some((folder) => existsSync(resolve(folder, file)))
   const programs = Object.assign({}, ...names.map((name) => stages[name].packages))
-  const packages = Object.entries(programs).flatMap(([program, name]) => (isOnPath(program) ? [] : [name]))
+  const packages = Object.entries(programs).flatMap(([program, name]) => (isPresent(program) ? [] : [name]))
   const commands = [
     ...(packages.length === 0
       ? []

@@ -12,7 +12,7 @@ export interface Stage {
   readonly tools?: readonly string[]
   /** Other stages whose tools and packages this stage needs. */
   readonly toolsOf?: readonly string[]
-  /** Programs that must be on the PATH, each with its Debian package. */
+  /** Programs that must be on the PATH, or absolute paths of files, each with its Debian package. */
   readonly packages?: Readonly<Record<string, string>>
 }
 

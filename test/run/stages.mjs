@@ -202,14 +202,17 @@ export const stages = {
     nightly: true,
     tests: ['test/clients/'],
     tools: ['clients'],
-    packages: { cc: 'build-essential', protoc: 'protobuf-compiler' },
+    packages: {
+      cc: 'build-essential',
+      protoc: 'protobuf-compiler',
+      '/usr/include/google/protobuf/descriptor.proto': 'libprotobuf-dev',
+    },
   },
   'client-faults': {
     summary: 'what each client loses in a fault, compared with etcd and the last release',
     nightly: true,
     commands: ['bench -- clients'],
     tools: ['etcd', 'release', 'generators', 'consumers patroni', 'client-drivers'],
-    packages: { javac: 'default-jdk-headless', mvn: 'maven' },
   },
   interop: {
     summary: 'h2spec and gRPC interoperability',

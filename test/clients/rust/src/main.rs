@@ -32,7 +32,9 @@ async fn main() -> Result<(), Error> {
     client.lease_revoke(lease).await?;
     assert_eq!(client.get("rs/leased", None).await?.count(), 0);
 
-    let (mut watcher, mut events) = client.watch("rs/watched/", Some(WatchOptions::new().with_prefix())).await?;
+    let mut events = client.watch("rs/watched/", Some(WatchOptions::new().with_prefix())).await?;
+    let created = events.message().await?.expect("the watch is created");
+    assert!(created.created());
     client.put("rs/watched/k", "seen", None).await?;
     let seen = loop {
         let message = events.message().await?.expect("the watch goes on");
@@ -41,7 +43,7 @@ async fn main() -> Result<(), Error> {
         }
     };
     assert_eq!(seen, (EventType::Put, b"seen".to_vec()));
-    watcher.cancel().await?;
+    events.cancel(created.watch_id()).await?;
 
     let held = client.lock("rs-lock", None).await?;
     client.unlock(held.key()).await?;

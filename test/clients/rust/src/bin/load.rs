@@ -42,7 +42,8 @@ async fn main() -> Result<(), Error> {
     }
     let lease = client.lease_grant(30, None).await?.id();
     let (mut keeper, mut kept) = client.lease_keep_alive(lease).await?;
-    let (mut watcher, mut events) = client.watch("rs/small/", Some(WatchOptions::new().with_prefix())).await?;
+    let (mut watcher, mut events) = client.watch("rs/small/", Some(WatchOptions::new().with_prefix())).await?.split();
+    let watch_id = events.message().await?.expect("the watch is created").watch_id();
 
     let end = Instant::now() + seconds;
     let mut busy: JoinSet<Result<usize, Error>> = JoinSet::new();
@@ -92,7 +93,7 @@ async fn main() -> Result<(), Error> {
     }
     client.put("rs/small/last", "", None).await?;
     let seen = watching.await.expect("no panic").map_err(|error: Error| error)?;
-    watcher.cancel().await?;
+    watcher.cancel(watch_id).await?;
     println!("{calls} calls, {seen} events, none failed");
     Ok(())
 }
