@@ -56,7 +56,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   resources: [],
   [io]: [],
   [tls]: [io],
-  [telemetry]: [io],
+  [telemetry]: [io, tls],
   [commandLine]: [],
   [podConventions]: [],
   [processSetup]: [io, telemetry, podConventions],

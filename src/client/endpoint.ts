@@ -16,6 +16,7 @@ import {
 import { redactValue } from '../base/redact.ts'
 import { watchClientFiles } from '../platform/tls/client-files.ts'
 import { connectTls, dialTlsOptions } from '../platform/tls/connect.ts'
+import { withHandshake } from '../platform/tls/grpc-handshake.ts'
 import { normalizePem, type PemKind, pemProblem } from '../platform/tls/pem.ts'
 import { checkOptions, must } from './arguments.ts'
 
@@ -120,22 +121,4 @@ function loadTls(tls: TlsOptions) {
   const options = dialTlsOptions({ ca, key, cert, insecureSkipVerify }, process.env['GRPC_SSL_CIPHER_SUITES'])
   const secureContext = createSecureContext(options)
   return { ca: tls.ca, cert: tls.cert, key: tls.key, options: { ...options, secureContext } }
-}
-
-/** Replaces the handshake, because grpc-js has no public way to observe a socket or to replace OpenSSL's verification. */
-function withHandshake(
-  credentials: grpc.ChannelCredentials,
-  onSocket: (socket: Socket) => void,
-  handshake: (socket: Socket) => Promise<Socket>,
-): grpc.ChannelCredentials {
-  const createConnector = credentials._createSecureConnector.bind(credentials)
-  credentials._createSecureConnector = (...given) => {
-    const connector = createConnector(...given)
-    connector.connect = async (socket) => {
-      onSocket(socket)
-      return { socket: await handshake(socket), secure: credentials._isSecure() }
-    }
-    return connector
-  }
-  return credentials
 }

@@ -69,8 +69,9 @@ export class EndedSpans {
     })
     this.#sdk.start()
     this.#tracer = api.trace.getTracer('keelson')
-    // Unregisters the provider. A library's spans would get the IDs of `#current`.
+    // Unregisters the providers. A library's spans would get the IDs of `#current`.
     api.trace.disable()
+    api.logs.disable()
   }
 
   add(span: EndedSpan): void {

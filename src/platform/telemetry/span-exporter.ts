@@ -6,12 +6,16 @@
  * Each variable takes effect independently of the others.
  */
 
-// The exporter would otherwise load gRPC during its first export, and block the event loop while requests wait.
-import '@grpc/grpc-js'
+import { readFileSync } from 'node:fs'
+import { createSecureContext } from 'node:tls'
+// Without this import, the exporter would load gRPC during its first export, and block the event loop while requests wait.
+import { ChannelCredentials } from '@grpc/grpc-js'
 import { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { OTLPTraceExporter as HttpExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import type { SpanExporter } from '@opentelemetry/sdk-trace'
 import { completeUrl, isLoopback, localhost, stripBrackets } from '../../base/address.ts'
+import { connectTls } from '../tls/connect.ts'
+import { withHandshake } from '../tls/grpc-handshake.ts'
 import { oneOf, readVariable, trueOrFalse, type VariableType } from './otel-variables.ts'
 
 /** The SDK's enumeration of `gzip` and `none`, which the exporters' packages do not export. */
@@ -24,7 +28,7 @@ function readOtlpVariable<T>(name: string, type: VariableType<T>): T | undefined
 
 /**
  * @param address the collector's `host:port`, unless a variable names an endpoint
- * @throws Error if the address or a header is invalid
+ * @throws Error if the address or a certificate is invalid
  */
 export function createSpanExporter(address: string): SpanExporter {
   const insecure = readOtlpVariable('INSECURE', trueOrFalse)
@@ -42,16 +46,37 @@ export function createSpanExporter(address: string): SpanExporter {
     return new HttpExporter({ url, compression })
   }
   const url = readOtlpVariable('ENDPOINT', endpoint) ?? origin
-  restrictProxy(stripBrackets(new URL(url).hostname))
-  return new GrpcExporter({ url, compression })
+  const { protocol, hostname } = new URL(url)
+  const host = stripBrackets(hostname)
+  restrictProxy(host)
+  return new GrpcExporter({ url, compression, ...(protocol === 'https:' && { credentials: tlsCredentials(host) }) })
+}
+
+/** The handshake of grpc-js would send an IP address as the server name, which Node.js rejects. */
+function tlsCredentials(host: string): ChannelCredentials {
+  const read = (name: string): Buffer | undefined => {
+    const path = readOtlpVariable(name, pathType)
+    return path === undefined ? undefined : readFileSync(path)
+  }
+  const secureContext = createSecureContext({
+    ca: read('CERTIFICATE'),
+    cert: read('CLIENT_CERTIFICATE'),
+    key: read('CLIENT_KEY'),
+  })
+  return withHandshake(
+    ChannelCredentials.createFromSecureContext(secureContext),
+    () => undefined,
+    (socket) => connectTls({ secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
+  )
 }
 
 /** The default of --distributed-tracing-address. */
 const defaultAddress = 'localhost:4317'
 
+const pathType: VariableType<string> = { expected: 'a path', parse: String }
+
 function hasCertificates(): boolean {
-  const path = { expected: 'a path', parse: String }
-  return ['CERTIFICATE', 'CLIENT_CERTIFICATE'].some((name) => readOtlpVariable(name, path) !== undefined)
+  return ['CERTIFICATE', 'CLIENT_CERTIFICATE'].some((name) => readOtlpVariable(name, pathType) !== undefined)
 }
 
 function endpointType(defaultScheme: 'http' | 'https'): VariableType<string> {

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { type AddressInfo, createServer as createTcpServer } from 'node:net'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { ServerCredentials } from '@grpc/grpc-js'
+import { TestCa, writePair } from '../../../test/support/certificates.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { spansIn, startCollector } from '../../../test/support/fakes/collector.ts'
+import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { startTracing as tryTracing } from './tracing.ts'
 
 const options = { serviceName: 'keelson-test', serviceVersion: '0.1.0', instanceId: 'member 1', samplesPerMillion: 0 }
@@ -228,37 +233,60 @@ for (const { name, flag = false, variables } of places) {
   })
 }
 
-test("a variable that enables TLS also applies to the flag's address", async () => {
-  const server = createTcpServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const first = new Promise<number | undefined>((resolve) => {
-    server.on('connection', (socket) => {
-      socket.once('data', (bytes: Buffer) => {
-        resolve(bytes[0])
-        socket.destroy()
-      })
-      socket.on('error', () => {})
-    })
-  })
-  const endpoint = `127.0.0.1:${(server.address() as AddressInfo).port}`
+test("a variable that enables TLS also applies to the flag's address", async (t) => {
+  const collector = await startCollector()
+  t.after(collector.close)
   await withVariables({ OTEL_EXPORTER_OTLP_INSECURE: 'false' }, async () => {
-    const { tracer, close } = await startTracing({ ...options, endpoint }, { warn: () => {} })
+    const { tracer, close } = await startTracing(
+      { ...options, endpoint: `127.0.0.1:${collector.port}` },
+      { warn: () => {} },
+    )
     tracer.start('secret', { always: true })?.end()
     await close()
   })
-  assert.equal(await first, 22, 'the first byte is that of a TLS handshake')
-  server.close()
+  assert.deepEqual(collector.exported, [], 'a plaintext collector gets nothing')
 })
 
-test('a certificate without its key drops spans but does not crash the member', async () => {
+for (const [host, want] of [
+  ['127.0.0.1', ['sent']],
+  ['192.0.2.1', []],
+] as const) {
+  test(`a collector at 127.0.0.1 with mutual TLS and a certificate for ${host} gets ${want.length} spans`, async (t) => {
+    const directory = testDirectory(t)
+    const ca = new TestCa('ca')
+    const { cert, key } = ca.issue({ hosts: [host] })
+    const pairs = [{ cert_chain: Buffer.from(cert), private_key: Buffer.from(key) }]
+    const collector = await startCollector(ServerCredentials.createSsl(Buffer.from(ca.cert), pairs, true))
+    t.after(collector.close)
+    const own = await writePair(directory, 'member', ca.issue({ hosts: ['member'] }))
+    writeFileSync(join(directory, 'ca.pem'), ca.cert)
+    const variables = {
+      OTEL_EXPORTER_OTLP_CERTIFICATE: join(directory, 'ca.pem'),
+      OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: own.cert,
+      OTEL_EXPORTER_OTLP_CLIENT_KEY: own.key,
+    }
+    await withVariables(variables, async () => {
+      const { tracer, close } = await startTracing(
+        { ...options, endpoint: `127.0.0.1:${collector.port}` },
+        { warn: () => {} },
+      )
+      tracer.start('sent', { always: true })?.end()
+      await close()
+    })
+    assert.deepEqual(
+      collector.spans().map(({ name }) => name),
+      want,
+    )
+  })
+}
+
+test('an invalid certificate turns tracing off, but does not crash the member', async () => {
   const warnings: string[] = []
   const logger = { warn: (line: string) => void warnings.push(line) }
   await withVariables({ OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: import.meta.filename }, async () => {
-    const { tracer, close } = await startTracing({ ...options, endpoint: '127.0.0.1:1' }, logger)
-    tracer.start('lost', { always: true })?.end()
-    await close()
+    assert.equal(await tryTracing({ ...options, endpoint: '127.0.0.1:1' }, logger), undefined)
   })
-  assert.deepEqual(warnings, ['dropped spans that could not be exported'])
+  assert.match(warnings.join(), /^tracing is off/)
 })
 
 test('malformed resource attributes are reported', async () => {
@@ -293,7 +321,7 @@ const settings: { variables: Record<string, string>; address?: string; spans?: s
   { variables: { OTEL_EXPORTER_OTLP_ENDPOINT: '127.0.0.1:PORT', OTEL_EXPORTER_OTLP_INSECURE: 'True' } },
   { variables: { OTEL_EXPORTER_OTLP_PROTOCOL: 'httpx' }, warning: /ignoring OTEL_EXPORTER_OTLP_PROTOCOL/ },
   { variables: { OTEL_EXPORTER_OTLP_COMPRESSION: 'GZIP' } },
-  { variables: { OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0A1' }, spans: [], warning: /^tracing is off(?!.*secret)/ },
+  { variables: { OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0A1' }, warning: /^(?!.*secret).*ignoring header 'key'/s },
   { variables: { ...http, OTEL_EXPORTER_OTLP_HEADERS: 'a b=1' }, spans: [], warning: /dropped spans/ },
   { variables: {}, address: '::1:PORT', spans: [], warning: /^tracing is off/ },
   { variables: { OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '0' }, warning: /ignoring OTEL_BSP/ },

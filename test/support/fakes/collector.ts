@@ -37,7 +37,7 @@ export interface Collector {
 /** A response with an empty `partial_success`, which means that every span was accepted. */
 const accepted = Buffer.from([0x0a, 0])
 
-export async function startCollector(): Promise<Collector> {
+export async function startCollector(credentials = ServerCredentials.createInsecure()): Promise<Collector> {
   const exported: Buffer[] = []
   let withheld: (() => void)[] | undefined
   const server = new Server()
@@ -61,9 +61,7 @@ export async function startCollector(): Promise<Collector> {
     },
   )
   const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    )
+    server.bindAsync('127.0.0.1:0', credentials, (error, bound) => (error === null ? resolve(bound) : reject(error)))
   })
   const freeze = () => {
     withheld = []
