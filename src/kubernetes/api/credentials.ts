@@ -1,6 +1,6 @@
 /**
  * The credentials of a context. `@kubernetes/client-node` supplies CAs, static credentials and auth providers. It ignores
- * `tokenFile`, and runs an exec plugin for every request unless its token has an expiry, so this module supplies the credentials
+ * `tokenFile`, and keeps an exec plugin's token even after a 401, so this module supplies the credentials
  * that rotate, by client-go's rules:
  *
  *  - A token file is read again after a minute.

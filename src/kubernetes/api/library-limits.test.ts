@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { inspect } from 'node:util'
-import { AppsV1Api, KubeConfig, makeInformer, type User, Watch } from '@kubernetes/client-node'
+import { AppsV1Api, KubeConfig, ListWatch, type User, Watch } from '@kubernetes/client-node'
 import { eventually } from '../../../test/support/eventually.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 
@@ -59,27 +59,29 @@ test('Watch cannot be canceled before its response, and hides Retry-After, so ap
   assert.deepEqual({ ...done.mock.calls[0]?.arguments[0] }, { statusCode: 429 }, inspect(done.mock.calls))
 })
 
-test('the informer repeats a failed watch without any delay, so informer.ts backs off', async (t) => {
+test('the informer waits ever longer after watches without events, so informer.ts does its own backoff', async (t) => {
   let watches = 0
-  const event = `${JSON.stringify({ type: 'ERROR', object: { code: 500 } })}\n`
-  const config = await serve(t, (_, response) => (++watches < 20 ? response.end(event) : response.flushHeaders()))
-  const informer = makeInformer(config, '/pods', async () => ({ items: [], metadata: { resourceVersion: '1' } }))
-  const onError = t.mock.fn()
-  informer.on('error', onError)
+  const config = await serve(t, (_, response) => (++watches < 5 ? response.end() : response.flushHeaders()))
+  const delayFn = t.mock.fn(async (_ms: number) => undefined)
+  const list = async () => ({ items: [], metadata: { resourceVersion: '1' } })
+  const informer = new ListWatch('/pods', new Watch(config), list, false, undefined, undefined, { delayFn })
   await informer.start()
-  await eventually('20 watches', () => watches === 20 || undefined)
-  assert.equal(onError.mock.callCount(), 0)
+  await eventually('5 watches', () => watches === 5 || undefined)
+  assert.deepEqual(
+    delayFn.mock.calls.map((call) => call.arguments[0]),
+    [1_000, 2_000, 4_000],
+  )
   await informer.stop()
 })
 
-test('an exec plugin runs for every call and tokenFile is ignored, so credentials.ts handles both', async (t) => {
+test("an exec plugin's token outlives a 401 and tokenFile is ignored, so credentials.ts handles both", async (t) => {
   const folder = testDirectory(t)
   const runs = join(folder, 'runs')
   const exec = { command: 'sh', args: ['-c', `echo >>"$0"; echo '{"status":{"token":"a"}}'`, runs] }
-  const config = await serve(t, (_, response) => response.writeHead(200, json).end('{}'), { name: 'u', exec })
-  await readSet(config)
-  await readSet(config)
-  assert.equal(readFileSync(runs, 'utf8'), '\n\n')
+  const config = await serve(t, (_, response) => response.writeHead(401, json).end('{}'), { name: 'u', exec })
+  await assert.rejects(readSet(config), { code: 401 })
+  await assert.rejects(readSet(config), { code: 401 })
+  assert.equal(readFileSync(runs, 'utf8'), '\n')
   writeFileSync(join(folder, 'token'), 'sesame')
   config.loadFromString(JSON.stringify({ users: [{ name: 'u', user: { tokenFile: join(folder, 'token') } }] }))
   assert.doesNotMatch(JSON.stringify(config.getUser('u')), /sesame|tokenFile/)

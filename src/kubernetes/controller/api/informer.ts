@@ -1,6 +1,6 @@
 /**
  * Caches objects of one kind in the library's `ListWatch`, and adds what client-go's reflector has and `ListWatch` lacks: paged
- * lists, and retries with exponential backoff. After a failure the informer lists again. If the API server only throttled the watch
+ * lists, and a backoff that only failures increase. After a failure the informer lists again. If the API server only throttled the watch
  * or refused the connection, the informer resumes the watch instead, because a list is far more expensive for the API server.
  */
 import {
@@ -45,6 +45,8 @@ const maxBackoffMs = 30_000
 const pageSize = 500
 /** The result of a watch after which `ListWatch` lists again. */
 const gone = { code: 410 }
+/** `ListWatch` would wait for up to 30 seconds after each watch without events, and the controller would see no change meanwhile. */
+const withoutDelay = { delayFn: (): Promise<void> => Promise.resolve() }
 
 export class Informer<T extends KubernetesObject, Cached> {
   readonly #options: InformerOptions<T, Cached>
@@ -94,7 +96,8 @@ export class Informer<T extends KubernetesObject, Cached> {
       // `ListWatch` aborts this controller after each watch, so it cannot be the informer's own.
       return new AbortController()
     }
-    const cache = new ListWatch<Entry<Cached>>('', { watch } as Watch, () => this.#list(signal), false)
+    const load = (): Promise<KubernetesListObject<Entry<Cached>>> => this.#list(signal)
+    const cache = new ListWatch('', { watch } as Watch, load, false, undefined, undefined, withoutDelay)
     const list = (): void => void cache.start() // never rejects: a failed list is an `error` event
     cache.on('change', onChange)
     cache.on('error', (error: unknown) => this.#retry(error, 'list', signal, list))

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { type TestContext, test } from 'node:test'
 import { inspect } from 'node:util'
+import { defaultLimitMs } from '../../../../test/support/deadline.ts'
 import { eventually } from '../../../../test/support/eventually.ts'
 import { plainVolume } from '../../../../test/support/fixtures/controller.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
@@ -137,6 +138,19 @@ test('pods of other workloads trigger no change, and the next watch resumes wher
   response.end(line('ADDED', pod('k-0')) + line('ADDED', pod('k-other-0')) + line('DELETED', pod('web', '9')))
   assert.equal((await next('WATCH pods')).query.get('resourceVersion'), '9')
   assert.equal(onChange.mock.callCount(), 1)
+})
+
+// The library's own delays would add up to over ten minutes.
+test('a watch that ends without any event is reopened at once', { timeout: defaultLimitMs }, async (t) => {
+  const { kube, clock, next, answer } = await setUp(t)
+  kube.start()
+  await answer('GET pods', { items: [], metadata: { resourceVersion: '5' } })
+  for (let i = 0; i < 30; i++) {
+    const { response, query } = await next('WATCH pods')
+    assert.equal(query.get('resourceVersion'), '5')
+    clock.advance(2_000)
+    response.end()
+  }
 })
 
 test('one pod is read with a list that selects its name', async (t) => {
