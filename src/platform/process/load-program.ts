@@ -7,7 +7,8 @@
  */
 import { isAscii } from 'node:buffer'
 import { readFileSync } from 'node:fs'
-import { createRequire, enableCompileCache, flushCompileCache } from 'node:module'
+// With named imports, an old Node.js would fail before `requireSupportedNode` can explain why.
+import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -17,6 +18,7 @@ import { Script } from 'node:vm'
 import { isTraining } from '../io/training.ts'
 import { isSystemError, openPrivateDirectory } from './cache-directory.ts'
 import { hashScript, readCodeCache, writeCodeCache } from './code-cache.ts'
+import { requireSupportedNode } from './require-node.ts'
 
 /**
  * Adds the functions that have run so far to the user's caches, unless these already cover the workload. Does nothing after the program
@@ -52,14 +54,15 @@ export async function loadProgram<Exports>(
   name: 'keelson' | 'keelsonctl',
   importModules: () => Promise<Exports>,
 ): Promise<LoadedProgram<Exports>> {
+  requireSupportedNode(name)
   // A script loads packages with `require`, which `--no-experimental-require-module` forbids for those that are ES modules.
   if (!process.features.require_module) return { exports: await importModules(), saveCodeCache: () => undefined }
   const directory = openUserDirectory()
-  if (directory !== undefined) enableCompileCache(directory)
+  if (directory !== undefined) nodeModule.enableCompileCache(directory)
   const savers: SaveCodeCache[] = []
   const load: LoadScript = (scriptName, sharedModules) => {
     const path = fileURLToPath(new URL(`../../../dist/programs/${scriptName}.cjs`, import.meta.url))
-    const require = createRequire(path)
+    const require = nodeModule.createRequire(path)
     // Node.js applies source maps only to the modules that it loads itself.
     const needsSourceMap = process.sourceMapsEnabled || process.env['NODE_V8_COVERAGE']
     if (needsSourceMap) return (require(path) as ScriptFunction)(require, path, load, sharedModules)
@@ -75,7 +78,7 @@ export async function loadProgram<Exports>(
   }
   const saveCodeCache: SaveCodeCache = (workload) => {
     // Otherwise Node.js writes its new entries only at a regular exit.
-    flushCompileCache()
+    nodeModule.flushCompileCache()
     for (const save of savers) save(workload)
   }
   return { exports: load(name) as Exports, saveCodeCache }

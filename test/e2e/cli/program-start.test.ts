@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -112,3 +113,14 @@ for (const [nodeArgs, file] of [
     assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +streams\d*\.stdout\.write\(\w+\.text\);?$/)
   })
 }
+
+test('the programs refuse an older Node.js, and name the one that they need', () => {
+  const pretend = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.24.0" })'
+  for (const program of [builtProgram, keelsonctlProgram]) {
+    const { status, stderr } = spawnSync(process.execPath, ['--import', pretend, program, '--help'], {
+      encoding: 'utf8',
+    })
+    assert.equal(status, 1)
+    assert.match(stderr, /^Error: keelson(ctl)? needs Node\.js 26, but .* is 24\.24\.0: install/)
+  }
+})

@@ -27,7 +27,7 @@ async function createModule({ code }: Snippet, endpoint: string): Promise<string
     ${code.replaceAll("'keelson-client'", library)}`
   // The default timeouts are too short for a loaded machine.
   const patient = source.replaceAll(/\{ endpoints:/g, '{ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, endpoints:')
-  return (await transform(patient, { format: 'esm', target: 'node20' })).code
+  return (await transform(patient, { format: 'esm', target: 'node26' })).code
 }
 
 test('every code block of the client guide prints what its comments say', async (t) => {
