@@ -26,7 +26,7 @@ import { builtProgram } from '../support/keelson-process.ts'
 import { minimalEnv } from '../support/minimal-env.ts'
 import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { dnsNameShapes, type Role, type Shape, shapes } from './shapes.ts'
+import { shapes as allShapes, dnsNameShapes, type Role, type Shape } from './shapes.ts'
 
 /** Only a failing test waits this long. */
 const maxWaitMs = 120_000
@@ -42,7 +42,7 @@ function file(name: string, content: string): string {
 
 const ownCa = ca()
 const own = pairOf([leaf(ownCa)])
-const trustedPem = toPem([ownCa, ...[...shapes, ...dnsNameShapes].flatMap(({ trusted }) => trusted)])
+const trustedPem = toPem([ownCa, ...[...allShapes, ...dnsNameShapes].flatMap(({ trusted }) => trusted)])
 const [trustFile, certFile, keyFile] = [
   file('ca.pem', trustedPem),
   file('cert.pem', own.cert),
@@ -157,12 +157,20 @@ const products = [
     name: 'Keelson',
     server: [process.execPath, builtProgram],
     ctl: [process.execPath, keelsonctlProgram],
+    shapes: allShapes,
     skip: false,
   },
-  { name: 'etcd', server: [etcdProgram()], ctl: [etcdctlProgram()], skip: etcdMissing() ?? fullFormOnly },
+  {
+    name: 'etcd',
+    server: [etcdProgram()],
+    ctl: [etcdctlProgram()],
+    // etcd accepts this shape if it was built with Go 1.26, and rejects it if it was built with Go 1.27.
+    shapes: allShapes.filter(({ name }) => name !== 'an IPv4-mapped address'),
+    skip: etcdMissing() ?? fullFormOnly,
+  },
 ]
 
-for (const { name, server, ctl, skip } of products) {
+for (const { name, server, ctl, shapes, skip } of products) {
   const member = (client: number, peer: number, more: readonly string[], otherPeers: readonly string[] = []) => {
     const [clientUrl, peerUrl] = [client, peer].map((port) => `https://127.0.0.1:${port}`)
     return run([
@@ -255,5 +263,5 @@ test("the controller's peer client", async () => {
     }
   }
   // The client makes one attempt with a short handshake timeout. Concurrent handshakes in this process would exceed it.
-  for (const shape of shapes) await checkDialer([shape], dial)
+  for (const shape of allShapes) await checkDialer([shape], dial)
 })

@@ -11,13 +11,15 @@ import { formatCase, type GoVerifier } from './go-verifier.ts'
 export const casesPerSeed = 2000
 /** The cases of one seed take a few seconds. Only a verifier that hangs reaches this limit. */
 const hangMs = 600_000
+/** Go 1.27 does not parse a certificate with such an address. Keelson accepts it, like an etcd that was built with Go 1.26. */
+const knownDifference = 'IPv4-mapped IPv6 address'
 
 export interface Comparison {
   readonly acceptedByBoth: number
   readonly rejectedByBoth: number
   /** Our reason for rejecting each chain that Go accepts. Being stricter than Go is safe. */
   readonly stricter: readonly string[]
-  /** Each chain that only we accept, with Go's reason for rejecting it. */
+  /** Each chain that only we accept, with Go's reason for rejecting it, except for `knownDifference`. */
   readonly findings: readonly { readonly reason: string; readonly input: string }[]
 }
 
@@ -37,7 +39,9 @@ export function compareWithGo(verifyInGo: GoVerifier, seed: number): Comparison 
     acceptedByBoth: where(true, true).length,
     rejectedByBoth: where(false, false).length,
     stricter: where(false, true).map(({ own }) => own),
-    findings: where(true, false).map(({ input, go }) => ({ reason: go, input: formatCase(input) })),
+    findings: where(true, false)
+      .filter(({ go }) => !go.includes(knownDifference))
+      .map(({ input, go }) => ({ reason: go, input: formatCase(input) })),
   }
 }
 

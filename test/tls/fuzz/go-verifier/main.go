@@ -31,10 +31,13 @@ func verify(in input) error {
 	if in.ServerHost == "" {
 		options.KeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	}
+	var skipped error
 	for _, encoded := range in.Trusted {
 		// A certificate in a trust file that does not parse is skipped.
 		if anchor, err := x509.ParseCertificate(encoded); err == nil {
 			options.Roots.AddCert(anchor)
+		} else {
+			skipped = errors.Join(skipped, err)
 		}
 	}
 	var leaf *x509.Certificate
@@ -50,6 +53,9 @@ func verify(in input) error {
 		}
 	}
 	_, err := leaf.Verify(options)
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return errors.Join(err, skipped)
+	}
 	return err
 }
 
