@@ -43,6 +43,8 @@ export function createBaseImages(buildah: Buildah): void {
   const container = buildah('from', 'scratch')
   buildah('add', container, debianArchive(), '/')
   buildah('config', '--env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', container)
+  // Node.js needs this library, and the official images have it.
+  buildah('run', container, 'sh', '-c', 'apt-get update && apt-get install --yes libatomic1')
   buildah('commit', '--quiet', container, debianImage)
 
   buildah('copy', container, dirname(fetchNode(mainRelease)), '/usr/local')
