@@ -54,6 +54,13 @@ export class FileLocksUnsupported extends Error {
   override readonly name = 'FileLocksUnsupported'
 }
 
+export interface PinnedDirectory {
+  /** The directory's ordinary path on a system without a usable `/proc`. */
+  readonly path: string
+  /** Call once, when nothing uses `path` any more. */
+  release(): void
+}
+
 export interface Files {
   open(path: string, how: FileOpenOptions): Promise<OpenFile>
   readFile(path: string): Promise<Buffer>
@@ -78,6 +85,8 @@ export interface Files {
    * not exist. Absent if the files exist only inside this thread.
    */
   identify?(path: string): Promise<string | undefined>
+  /** Returns a path that keeps leading to this directory, even after another one has taken its name. */
+  pin?(directory: string): Promise<PinnedDirectory>
   /**
    * Locks a file, creating it if necessary. Only the holder may delete the file. Returns undefined if the lock is
    * held by a process in any container on this machine or, on a network file system, on any machine.

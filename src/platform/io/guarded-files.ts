@@ -1,5 +1,5 @@
 import { resolve, sep } from 'node:path'
-import type { Files } from './files.ts'
+import { errorCode, type Files } from './files.ts'
 
 /**
  * Returns files that reject every change inside `directory` once another directory has taken its place, such as a
@@ -8,19 +8,50 @@ import type { Files } from './files.ts'
  */
 export function guardDirectory(files: Files, directory: string, identity: string | undefined): Files {
   if (identity === undefined) return files
-  const prefix = resolve(directory) + sep
-  const check = async (path: string, { mustExist = false } = {}): Promise<void> => {
-    if (!(resolve(path) + sep).startsWith(prefix)) return
-    const current = await files.identify?.(directory)
-    if (current === identity || (current === undefined && !mustExist)) return
-    throw new Error(`${directory} was deleted or replaced while this member was running, so ${path} is left unchanged`)
+  const root = resolve(directory)
+  const isInside = (path: string): boolean => resolve(path).startsWith(root + sep)
+
+  /** The change goes through a pin, because the directory can also be replaced between the check and the change. */
+  async function change<T>(path: string, run: (locate: Locate) => Promise<T>, { mustExist = false } = {}): Promise<T> {
+    if (!isInside(path) && resolve(path) !== root) return run(unchanged)
+    const pin = await files.pin?.(root).catch((error: unknown) => {
+      if (errorCode(error) !== 'ENOENT') throw error
+    })
+    const pinned = pin?.path ?? root
+    try {
+      const current = await files.identify?.(pinned)
+      if (current !== identity && (current !== undefined || mustExist))
+        throw new Error(
+          `${directory} was deleted or replaced while this member was running, so ${path} is left unchanged`,
+        )
+      return await run((each) => (isInside(each) ? pinned + resolve(each).slice(root.length) : each))
+    } catch (error) {
+      if (error instanceof Error) renamePaths(error, pinned + sep, root + sep)
+      throw error
+    } finally {
+      pin?.release()
+    }
   }
+
   return {
     ...files,
-    open: (path, how) => (how.mode === 'read' ? files.open(path, how) : check(path).then(() => files.open(path, how))),
-    makeDirectory: (path) => check(path, { mustExist: true }).then(() => files.makeDirectory(path)),
-    rename: (from, to) => check(to).then(() => files.rename(from, to)),
-    unlink: (path) => check(path).then(() => files.unlink(path)),
-    remove: (path) => check(path).then(() => files.remove(path)),
+    open: (path, how) =>
+      how.mode === 'read' ? files.open(path, how) : change(path, (at) => files.open(at(path), how)),
+    makeDirectory: (path) => change(path, (at) => files.makeDirectory(at(path)), { mustExist: true }),
+    rename: (from, to) => change(to, (at) => files.rename(at(from), at(to))),
+    unlink: (path) => change(path, (at) => files.unlink(at(path))),
+    remove: (path) => change(path, (at) => files.remove(at(path))),
+  }
+}
+
+type Locate = (path: string) => string
+
+const unchanged: Locate = (path) => path
+
+/** An operator must see the path that they know. */
+function renamePaths(error: Error, from: string, to: string): void {
+  for (const field of ['message', 'stack', 'path', 'dest']) {
+    const text: unknown = Reflect.get(error, field)
+    if (typeof text === 'string') Reflect.set(error, field, text.split(from).join(to))
   }
 }

@@ -1,15 +1,8 @@
-/** Gives native code a path that keeps leading to the same directory, even after another one has taken its name. */
+/** Provides a path that keeps leading to the same directory, even after another one has taken its name. */
 import fs from 'node:fs'
 import { promisify } from 'node:util'
 import { identifyOpenFile, identifyPath } from './file-identity.ts'
-import { errorCode } from './files.ts'
-
-export interface PinnedDirectory {
-  /** The directory's ordinary path on a system without a usable `/proc`. */
-  readonly path: string
-  /** Call once, when nothing uses `path` any more. */
-  release(): void
-}
+import { errorCode, type PinnedDirectory } from './files.ts'
 
 /** All pins of a directory share one path, because RocksDB recognizes its own process's locks by their paths. */
 const pins = new Map<string, { readonly fd: number; users: number }>()

@@ -13,6 +13,7 @@ import { promisify } from 'node:util'
 import { identifyPath } from './file-identity.ts'
 import { lockFile } from './file-lock.ts'
 import { errorCode, type FileOpenOptions, type FileStat, type Files, type OpenFile } from './files.ts'
+import { pinDirectory } from './pinned-directory.ts'
 
 const hasStrongDsync = process.platform === 'linux'
 
@@ -43,6 +44,7 @@ export const realFiles: Files = {
   },
 
   identify: identifyPath,
+  pin: pinDirectory,
 
   async makeDirectory(path) {
     const first = await mkdir(path, { recursive: true, mode: 0o700 })

@@ -9,7 +9,8 @@
  */
 import { setImmediate as eventLoopTurn, setTimeout as pause } from 'node:timers/promises'
 import { assert } from '../../../base/assert.ts'
-import { type PinnedDirectory, pinDirectory } from '../../../platform/io/pinned-directory.ts'
+import type { PinnedDirectory } from '../../../platform/io/files.ts'
+import { pinDirectory } from '../../../platform/io/pinned-directory.ts'
 import { assertValidKey, type EngineWrite } from '../engine.ts'
 import { packedKeyOffset, type RowSealer, sealPackedRow, sealWithNote, trailerBytes } from '../row-envelope.ts'
 import { StorageError } from '../storage-error.ts'
