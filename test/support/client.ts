@@ -10,6 +10,8 @@ import { LeaseService } from '../../src/generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../src/generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
+import { connectTls } from '../../src/platform/tls/connect.ts'
+import { withHandshake } from '../../src/platform/tls/grpc-handshake.ts'
 import { withDeadline } from './deadline.ts'
 
 type Decoded<C> = C extends { decode(buffer: Buffer): infer T } ? T : never
@@ -106,6 +108,19 @@ export class TestClient implements Disposable {
 export type Connect = (endpoint: string) => TestClient
 
 export const connectPlain: Connect = (endpoint) => new TestClient(endpoint)
+
+/** Verifies a member as 127.0.0.1 with OpenSSL. The handshake of grpc-js would send that address as the server name, which Node.js rejects. */
+export function loopbackTls(
+  ca: string,
+  pair?: { readonly cert: string; readonly key: string },
+): grpc.ChannelCredentials {
+  const options = { ca, cert: pair?.cert, key: pair?.key, host: '127.0.0.1', ALPNProtocols: ['h2'] }
+  return withHandshake(
+    grpc.credentials.createSsl(),
+    () => undefined,
+    (socket) => connectTls({ ...options, socket }),
+  )
+}
 
 /** Connects to members on 127.0.0.1 over TLS. The arguments are paths, and `pair` is the client's certificate. */
 export function connectWithTls(ca: string, pair?: { readonly cert: string; readonly key: string }): Connect {

@@ -6,10 +6,10 @@ import { readFile } from 'node:fs/promises'
 import { request as secureRequest } from 'node:https'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import * as grpc from '@grpc/grpc-js'
+import type * as grpc from '@grpc/grpc-js'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { type PairFiles, replaceFile, TestCa, writePair } from '../../support/certificates.ts'
-import { methods, TestClient } from '../../support/client.ts'
+import { loopbackTls, methods, TestClient } from '../../support/client.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -18,7 +18,7 @@ import { enableTestAuth, fetchAuthToken } from './auth-setup.ts'
 const cheap = '--bcrypt-cost=4'
 
 async function credentials(ca: string, pair: PairFiles): Promise<grpc.ChannelCredentials> {
-  return grpc.credentials.createSsl(Buffer.from(ca), await readFile(pair.key), await readFile(pair.cert))
+  return loopbackTls(ca, { cert: await readFile(pair.cert, 'utf8'), key: await readFile(pair.key, 'utf8') })
 }
 
 /** Calls the gateway with a client certificate. */

@@ -10,12 +10,13 @@ import { createFileRegistry, type DescService, fromBinary } from '@bufbuild/prot
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
 import { Code, ConnectError, createClient, type Transport } from '@connectrpc/connect'
 import { createGrpcTransport } from '@connectrpc/connect-node'
-import { ChannelCredentials, createChannel, createClient as createNiceClient } from 'nice-grpc'
+import { createChannel, createClient as createNiceClient } from 'nice-grpc'
 import { fileDescriptors } from '../../../src/generated/descriptors.ts'
 import { KvService } from '../../../src/generated/etcdserverpb/kv.ts'
 import { WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { ServiceDefinition } from '../../../src/generated/runtime/service.ts'
 import { type Pair, replaceFile, TestCa, writePair } from '../../support/certificates.ts'
+import { loopbackTls } from '../../support/client.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -83,8 +84,7 @@ function described(name: string): DescService {
 for (const kind of ['TLS', 'mutual TLS']) {
   test(`nice-grpc works over ${kind}`, async () => {
     await using server = await serving(kind)
-    const pem = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text))
-    const trust = ChannelCredentials.createSsl(Buffer.from(server.ca), pem(server.own?.key), pem(server.own?.cert))
+    const trust = loopbackTls(server.ca, server.own)
     const channel = createChannel(`https://${server.endpoint}`, trust)
     try {
       const kv = createNiceClient(niceDefinition(KvService), channel) as unknown as Record<

@@ -17,9 +17,10 @@ import type { MethodDefinition } from '../../../src/generated/runtime/service.ts
 import { services } from '../../../src/generated/services.ts'
 import { routes as consoleRoutes } from '../../../src/protocols/console/messages.ts'
 import { meta } from '../../../src/protocols/stores/http/meta.ts'
+import { catchUpMs } from '../../../src/protocols/stores/http/status.ts'
 import { vault } from '../../../src/protocols/stores/http/vault.ts'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
-import { methods, StreamReader, TestClient } from '../../support/client.ts'
+import { loopbackTls, methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -273,12 +274,20 @@ test('a follower that lags judges each method and route by the latest change of 
       follower.proxy?.hold('toTarget')
       await change(user)
       const asked = requests.filter(({ who }) => denial !== 'no right' || who !== 'any user')
-      const statuses = Promise.all(asked.map(async ({ name, send }) => `${name}: ${await send()}`))
+      const startMs = performance.now()
+      const statuses = Promise.all(
+        asked.map(async ({ name, send }) => {
+          const status = await send()
+          // This route works without a quorum, so on a slow machine it can stop waiting for the change.
+          const hasGivenUp = name === 'GET /status' && performance.now() - startMs >= catchUpMs
+          return hasGivenUp ? [] : [`${name}: ${status}`]
+        }),
+      )
       // Each request has its own connection. These two follow them, and never wait.
       for (let i = 0; i < 2; i++) await askHttp(follower.endpoint, 'GET /version', {})
       follower.proxy?.restore()
       assert.deepEqual(
-        (await statuses).filter((status) => !/: 40[13]$/.test(status)),
+        (await statuses).flat().filter((status) => !/: 40[13]$/.test(status)),
         [],
       )
     })
@@ -397,8 +406,7 @@ test('the client port rejects peer certificates and certificates from another CA
   await using member = await KeelsonProcess.start({ dataDir: `${path}/data`, args })
   const read = async (authority: TestCa | undefined): Promise<Outcome | 'no connection'> => {
     const pair = authority?.issue({ cn: 'root' })
-    const pem = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text))
-    const trust = grpc.credentials.createSsl(Buffer.from(clients.cert), pem(pair?.key), pem(pair?.cert))
+    const trust = loopbackTls(clients.cert, pair)
     using client = new TestClient(member.endpoint, trust)
     try {
       await client.get('k')

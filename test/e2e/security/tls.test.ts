@@ -10,7 +10,7 @@ import { test } from 'node:test'
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from 'node:tls'
 import * as grpc from '@grpc/grpc-js'
 import { type Pair, type PairFiles, replaceFile, TestCa, writePair } from '../../support/certificates.ts'
-import { TestClient } from '../../support/client.ts'
+import { loopbackTls, TestClient } from '../../support/client.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { KeelsonProcess, type LogLine, type StartOptions } from '../../support/keelson-process.ts'
@@ -90,8 +90,7 @@ function fetchPlainly(url: string): Promise<{ status: number | undefined; body: 
 }
 
 function grpcClient(endpoint: string, ca: string, pair?: Pair): TestClient {
-  const bytes = (text: string | undefined): Buffer | null => (text === undefined ? null : Buffer.from(text))
-  return new TestClient(endpoint, grpc.credentials.createSsl(Buffer.from(ca), bytes(pair?.key), bytes(pair?.cert)))
+  return new TestClient(endpoint, loopbackTls(ca, pair))
 }
 
 function rejection(server: KeelsonProcess, error: RegExp): Promise<LogLine> {

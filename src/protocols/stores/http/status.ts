@@ -7,7 +7,7 @@ import type { DialectRequest } from './dialect.ts'
 import type { RequestContext } from './request-context.ts'
 
 /** How long to wait for a read index before responding from local state. */
-const catchUpMs = 500
+export const catchUpMs = 500
 
 export async function sendStatus({ context }: DialectRequest): Promise<void> {
   const { member } = context.options
