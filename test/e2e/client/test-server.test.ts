@@ -10,13 +10,14 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts'
 const entry = new URL('../../../dist/testing/index.js', import.meta.url).href
 
 const program = `
-  import { createRequire, register } from 'node:module'
+  import { createRequire, registerHooks } from 'node:module'
   const unwanted = /@aws-sdk|@kubernetes|@opentelemetry.(sdk|otlp)|\\.node$/
-  const hook = \`export function load(url, context, next) {
-    if (\${unwanted}.test(url)) throw new Error('loaded ' + url)
-    return next(url, context)
-  }\`
-  register('data:text/javascript,' + encodeURIComponent(hook))
+  registerHooks({
+    load(url, context, next) {
+      if (unwanted.test(url)) throw new Error('loaded ' + url)
+      return next(url, context)
+    },
+  })
   const listeners = () => process.eventNames().map((name) => String(name) + process.listenerCount(name))
   const listenersBefore = listeners()
   const { TestServer } = await import(${JSON.stringify(entry)})
