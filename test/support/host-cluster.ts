@@ -49,6 +49,8 @@ export class TestHost {
     this.log = ''
     this.failure = undefined
     this.#stop = new AbortController()
+    // The tests' faults match files by their paths, which a pin would replace.
+    const { pin: _, ...unpinned } = files
     const rename: Files['rename'] = async (from, to) => {
       await this.#holds.get(to)?.()
       await files.rename(from, to)
@@ -59,7 +61,7 @@ export class TestHost {
     this.#opening = openHost({
       ...options,
       config: { ...this.#config, ...config },
-      files: { ...files, rename },
+      files: { ...unpinned, rename },
       logger: createLoggerTo({ write, close: () => undefined }, { level: 'info', format: 'json' }),
       signal: this.#stop.signal,
       onFatal: (error) => {

@@ -5,6 +5,7 @@ import { Client } from '../../../src/client/index.ts'
 import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { methods, type TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { defaultLimitMs } from '../../support/deadline.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { assertSameState, startReplica } from '../../support/replica.ts'
 import {
@@ -79,8 +80,8 @@ test('a follower gets the memory for a list and for a delete, beside a writer', 
 test('a replica copies a delete for which its source had to compact', full, async () => {
   await using source = await startCluster({ members: 1, args })
   await using replica = await startReplica(source.endpoints, { args })
-  await using sourceClient = new Client({ endpoints: source.endpoints })
-  await using replicaClient = new Client({ endpoints: replica.endpoints })
+  await using sourceClient = new Client({ endpoints: source.endpoints, requestTimeoutMs: defaultLimitMs })
+  await using replicaClient = new Client({ endpoints: replica.endpoints, requestTimeoutMs: defaultLimitMs })
   await fillReserve(source.member(0).client)
   await assertSameState(sourceClient, replicaClient)
   assert.equal((await replica.member(0).client.call(methods.deleteRange, loadRange)).deleted, 40_000)
