@@ -96,10 +96,16 @@ export function credentialsFor(
   tls: TlsOptions = {},
   onSocket: (socket: Socket) => void,
 ): grpc.ChannelCredentials {
-  if (!secure) return withHandshake(grpc.credentials.createInsecure(), onSocket, async (socket) => socket)
+  if (!secure) {
+    return withHandshake(grpc.credentials.createInsecure(), async (socket) => {
+      onSocket(socket)
+      return socket
+    })
+  }
   const host = 'host' in socketAddress ? socketAddress.host : localhost
   let loaded = loadTls(tls)
-  return withHandshake(grpc.credentials.createFromSecureContext(loaded.options.secureContext), onSocket, (socket) => {
+  return withHandshake(grpc.credentials.createFromSecureContext(loaded.options.secureContext), (socket) => {
+    onSocket(socket)
     if (tls.ca !== loaded.ca || tls.cert !== loaded.cert || tls.key !== loaded.key) loaded = loadTls(tls)
     return connectTls({ ...loaded.options, socket, host, servername: host, ALPNProtocols: ['h2'] })
   })

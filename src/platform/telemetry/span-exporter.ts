@@ -63,10 +63,8 @@ function tlsCredentials(host: string): ChannelCredentials {
     cert: read('CLIENT_CERTIFICATE'),
     key: read('CLIENT_KEY'),
   })
-  return withHandshake(
-    ChannelCredentials.createFromSecureContext(secureContext),
-    () => undefined,
-    (socket) => connectTls({ secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
+  return withHandshake(ChannelCredentials.createFromSecureContext(secureContext), (socket) =>
+    connectTls({ secureContext, socket, host, servername: host, ALPNProtocols: ['h2'] }),
   )
 }
 
