@@ -71,11 +71,7 @@ jobs:
           # Earlier releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
-      - name: Install system packages
-        run: |
-          apt-get update -qq
-          apt-get install -y -qq python3-venv
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - id: go
         uses: actions/setup-go@v5
         with:
@@ -86,6 +82,27 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # Debian 12 has GCC 12 and Python 3.11. The compilers use Debian's headers and libraries.
+      - name: Install GCC 16 and Python 3.15
+        run: |
+          micromamba create -y -q -p /opt/gcc -c conda-forge gcc_impl_linux-64=16 gxx_impl_linux-64=16
+          for name in cc gcc g++; do
+            printf '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-%s --sysroot=/ "$@"\n' "$name" >"/usr/local/bin/$name"
+            chmod +x "/usr/local/bin/$name"
+          done
+          echo /opt/gcc/lib >/etc/ld.so.conf.d/00-gcc.conf
+          ldconfig
+          micromamba create -y -q -p /opt/python3 -c conda-forge python=3.15
+          ln -s /opt/python3/bin/python3 /usr/local/bin/python3
+      - if: matrix.stage == 'client-faults'
+        uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      - if: matrix.stage == 'client-faults'
+        uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - id: tools
         uses: actions/cache/restore@v4
         with:
