@@ -38,6 +38,24 @@ test('a syntax error names the file and the line, but quotes no credential', (t)
   writeFileSync(file, 'users:\n- user:\n    token: sesame\n   name: a\n')
   assert.throws(
     () => loadContext([file]),
-    (error) => /cannot read .*config: .*\(4:\d+\)/.test(inspect(error)) && !inspect(error).includes('sesame'),
+    (error) =>
+      /cannot read .*config: .*at line 4, column \d+/.test(inspect(error)) && !inspect(error).includes('sesame'),
   )
+})
+
+test('a context and a user inherit through merge keys, as with kubectl', (t) => {
+  const file = join(testDirectory(t), 'config')
+  const lines = [
+    'current-context: derived',
+    'clusters: [{name: c, cluster: {server: "https://c.example"}}]',
+    'contexts:',
+    '- {name: base, context: &context {cluster: c, user: base, namespace: prod}}',
+    '- {name: derived, context: {<<: *context, user: derived}}',
+    'users:',
+    '- {name: base, user: &user {token: sesame, as-uid: "7"}}',
+    '- {name: derived, user: {<<: *user}}',
+  ]
+  writeFileSync(file, lines.join('\n'))
+  const { namespace, user, impersonation } = loadContext([file])
+  assert.deepEqual([namespace, user.token, impersonation], ['prod', 'sesame', { 'Impersonate-Uid': ['7'] }])
 })

@@ -1,11 +1,12 @@
 /**
- * Selects the cluster, user and namespace as kubectl does. The library parses each file, but its own merge would address
+ * Selects the cluster, user and namespace as kubectl does. The library interprets each file, but its own merge would address
  * another cluster than kubectl: it takes the last file's current context instead of the first.
  */
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
-import { type Cluster, KubeConfig, loadYaml, type User } from '@kubernetes/client-node'
+import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node'
+import { parse } from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
 import { readText } from '../../platform/io/text-file.ts'
 
@@ -89,10 +90,12 @@ function readKubeconfig(file: string): { file: string; config: KubeConfig; raw: 
   try {
     const text = readText(file)
     if (!/^\s*[^\s#]/m.test(text)) return []
+    // The library's parser ignores merge keys. A warning would quote the file.
+    const raw: RawKubeconfig = parse(text, { merge: true, logLevel: 'error' })
     const config = new KubeConfig()
-    config.loadFromString(text, { onInvalidEntry: 'filter' })
+    config.loadFromString(JSON.stringify(raw), { onInvalidEntry: 'filter' })
     config.makePathsAbsolute(dirname(file))
-    return [{ file, config, raw: loadYaml<RawKubeconfig>(text) }]
+    return [{ file, config, raw }]
   } catch (error) {
     // The parser's further lines quote the file, which holds credentials.
     throw new Error(`cannot read ${file}: ${errorMessage(error).split('\n', 1)[0]}`)
