@@ -84,13 +84,17 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
     })
     if (!hasMember) locks.push(await lockMember())
     identity = await files.identify?.(member)
-    let guarded = guardDirectory(files, member, identity)
+    const guards = [{ directory: member, identity }]
     if (walDir !== '' && resolve(walDir) !== resolve(member)) {
       // A separate WAL directory needs its own lock, because two data directories could point to it.
       await files.makeDirectory(walDir)
       locks.push(await lockDirectory(files, walDir))
-      guarded = guardDirectory(guarded, walDir, await files.identify?.(walDir))
+      guards.push({ directory: walDir, identity: await files.identify?.(walDir) })
     }
+    // The last guard hides the path from the others, so if one directory contains the other, the inner one comes last.
+    const guarded = guards
+      .toSorted((a, b) => resolve(a.directory).length - resolve(b.directory).length)
+      .reduce((inner, guard) => guardDirectory(inner, guard.directory, guard.identity), files)
     const limitation = locks.find((lock) => lock.limitation !== undefined)?.limitation
     return { path, limitation, member, wal, files: guarded, setOuterLock, release }
   } catch (error) {
