@@ -42,6 +42,26 @@ const kinds: { readonly [K in SpanKind]: api.SpanKind } = {
 const groupSpans = 256
 const groupDelayMs = 1_000
 
+/**
+ * The SDK's providers can be reached only as the global ones, which may belong to a preloaded agent. They must not stay
+ * registered either, because a library's spans would get the IDs of the span being recorded.
+ */
+function withOwnProviders<T>(work: () => T): T {
+  const [tracers, loggers] = [api.trace.getTracerProvider(), api.logs.getLoggerProvider()]
+  const unregister = (): void => {
+    api.trace.disable()
+    api.logs.disable()
+  }
+  unregister()
+  try {
+    return work()
+  } finally {
+    unregister()
+    api.trace.setGlobalTracerProvider(tracers)
+    api.logs.setGlobalLoggerProvider(loggers)
+  }
+}
+
 export class EndedSpans {
   readonly #sdk: NodeSDK
   readonly #tracer: api.Tracer
@@ -67,11 +87,10 @@ export class EndedSpans {
       // @ts-expect-error The SDK documents null as "none", but its types omit that.
       contextManager: null,
     })
-    this.#sdk.start()
-    this.#tracer = api.trace.getTracer('keelson')
-    // Unregisters the providers. A library's spans would get the IDs of `#current`.
-    api.trace.disable()
-    api.logs.disable()
+    this.#tracer = withOwnProviders(() => {
+      this.#sdk.start()
+      return api.trace.getTracer('keelson')
+    })
   }
 
   add(span: EndedSpan): void {

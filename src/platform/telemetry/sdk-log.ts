@@ -21,7 +21,8 @@ export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropp
     // The SDK rejects these variables in upper case. `readVariable` validates them instead.
     if (/_COMPRESSION is invalid|^OTEL_TRACES_SAMPLER/.test(message)) return
     const detail = details.filter((each) => typeof each === 'string').join(' ')
-    warnThrottled(`OpenTelemetry: ${message}`, detail === '' ? {} : { detail })
+    // In a mistyped header, such as `Authorization: Bearer TOKEN==`, the name that the SDK quotes includes the token.
+    warnThrottled(`OpenTelemetry: ${message.replace(/header '.*'/s, 'a header')}`, detail === '' ? {} : { detail })
   }
   // The SDK reports discarded resource attributes and a full queue at debug level.
   const debug = (message: string): void => {

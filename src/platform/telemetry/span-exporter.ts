@@ -54,12 +54,12 @@ export function createSpanExporter(address: string): SpanExporter {
 
 /** The handshake of grpc-js would send an IP address as the server name, which Node.js rejects. */
 function tlsCredentials(host: string): ChannelCredentials {
-  const read = (name: string): Buffer | undefined => {
-    const path = readOtlpVariable(name, pathType)
+  const read = (name: string, defaultPath?: string): Buffer | undefined => {
+    const path = readOtlpVariable(name, pathType) ?? defaultPath
     return path === undefined ? undefined : readFileSync(path)
   }
   const secureContext = createSecureContext({
-    ca: read('CERTIFICATE'),
+    ca: read('CERTIFICATE', readVariable('GRPC_DEFAULT_SSL_ROOTS_FILE_PATH', pathType)),
     cert: read('CLIENT_CERTIFICATE'),
     key: read('CLIENT_KEY'),
   })

@@ -6,6 +6,8 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { ServerCredentials } from '@grpc/grpc-js'
+import * as api from '@opentelemetry/api'
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { TestCa, writePair } from '../../../test/support/certificates.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { spansIn, startCollector } from '../../../test/support/fakes/collector.ts'
@@ -247,11 +249,12 @@ test("a variable that enables TLS also applies to the flag's address", async (t)
   assert.deepEqual(collector.exported, [], 'a plaintext collector gets nothing')
 })
 
-for (const [host, want] of [
-  ['127.0.0.1', ['sent']],
-  ['192.0.2.1', []],
+for (const [host, caVariable, want] of [
+  ['127.0.0.1', 'OTEL_EXPORTER_OTLP_CERTIFICATE', ['sent']],
+  ['127.0.0.1', 'GRPC_DEFAULT_SSL_ROOTS_FILE_PATH', ['sent']],
+  ['192.0.2.1', 'OTEL_EXPORTER_OTLP_CERTIFICATE', []],
 ] as const) {
-  test(`a collector at 127.0.0.1 with mutual TLS and a certificate for ${host} gets ${want.length} spans`, async (t) => {
+  test(`a collector at 127.0.0.1 with mutual TLS, a certificate for ${host} and its CA in ${caVariable} gets ${want.length} spans`, async (t) => {
     const directory = testDirectory(t)
     const ca = new TestCa('ca')
     const { cert, key } = ca.issue({ hosts: [host] })
@@ -261,7 +264,7 @@ for (const [host, want] of [
     const own = await writePair(directory, 'member', ca.issue({ hosts: ['member'] }))
     writeFileSync(join(directory, 'ca.pem'), ca.cert)
     const variables = {
-      OTEL_EXPORTER_OTLP_CERTIFICATE: join(directory, 'ca.pem'),
+      [caVariable]: join(directory, 'ca.pem'),
       OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: own.cert,
       OTEL_EXPORTER_OTLP_CLIENT_KEY: own.key,
     }
@@ -287,6 +290,21 @@ test('an invalid certificate turns tracing off, but does not crash the member', 
     assert.equal(await tryTracing({ ...options, endpoint: '127.0.0.1:1' }, logger), undefined)
   })
   assert.match(warnings.join(), /^tracing is off/)
+})
+
+test("a preloaded provider keeps its own spans, and gets none of the member's", async (t) => {
+  const collector = await startCollector()
+  t.after(collector.close)
+  const exporter = new InMemorySpanExporter()
+  api.trace.disable()
+  t.after(() => api.trace.disable())
+  api.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }))
+  const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, silent)
+  tracer.start('member', { always: true })?.end()
+  api.trace.getTracer('agent').startSpan('agent').end()
+  await close()
+  const names = [collector.spans(), exporter.getFinishedSpans()].map((spans) => spans.map(({ name }) => name))
+  assert.deepEqual(names, [['member'], ['agent']])
 })
 
 test('malformed resource attributes are reported', async () => {
@@ -321,7 +339,11 @@ const settings: { variables: Record<string, string>; address?: string; spans?: s
   { variables: { OTEL_EXPORTER_OTLP_ENDPOINT: '127.0.0.1:PORT', OTEL_EXPORTER_OTLP_INSECURE: 'True' } },
   { variables: { OTEL_EXPORTER_OTLP_PROTOCOL: 'httpx' }, warning: /ignoring OTEL_EXPORTER_OTLP_PROTOCOL/ },
   { variables: { OTEL_EXPORTER_OTLP_COMPRESSION: 'GZIP' } },
-  { variables: { OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0A1' }, warning: /^(?!.*secret).*ignoring header 'key'/s },
+  { variables: { OTEL_EXPORTER_OTLP_HEADERS: 'key=secret%0A1' }, warning: /^(?!.*secret).*ignoring a header/s },
+  {
+    variables: { OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Bearer secret==' },
+    warning: /^(?!.*secret).*ignoring a header/s,
+  },
   { variables: { ...http, OTEL_EXPORTER_OTLP_HEADERS: 'a b=1' }, spans: [], warning: /dropped spans/ },
   { variables: {}, address: '::1:PORT', spans: [], warning: /^tracing is off/ },
   { variables: { OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '0' }, warning: /ignoring OTEL_BSP/ },
