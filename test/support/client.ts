@@ -115,11 +115,7 @@ export function loopbackTls(
   pair?: { readonly cert: string; readonly key: string },
 ): grpc.ChannelCredentials {
   const options = { ca, cert: pair?.cert, key: pair?.key, host: '127.0.0.1', ALPNProtocols: ['h2'] }
-  return withHandshake(
-    grpc.credentials.createSsl(),
-    () => undefined,
-    (socket) => connectTls({ ...options, socket }),
-  )
+  return withHandshake(grpc.credentials.createSsl(), (socket) => connectTls({ ...options, socket }))
 }
 
 /** Connects to members on 127.0.0.1 over TLS. The arguments are paths, and `pair` is the client's certificate. */
