@@ -12,6 +12,7 @@ import { urlStrings } from '../config/urls.ts'
 import { keelsonVersion } from '../config/version.ts'
 import {
   DataMissing,
+  DirectoryLost,
   exitCodeForError,
   isDataLost,
   isUnknownFormat,
@@ -86,8 +87,10 @@ export function adviseOnLostData(config: Config, error: unknown): string | undef
   // Its data may only be unmounted, and this directory has none of it to save.
   if (error instanceof WrongDirectory || error instanceof DataMissing)
     return `if the volume is lost, ${replacementAdvice(name, peerUrls)}`
-  if (isDataLost(error))
-    return `${replacementAdvice(name, peerUrls)}. If this is the only member, ${restoreCommand}. To ${save}`
+  const replace = `${replacementAdvice(name, peerUrls)}. If this is the only member, ${restoreCommand}`
+  if (error instanceof DirectoryLost)
+    return `if the directory is lost, ${replace}${error.includesState ? '' : `. To ${save}`}`
+  if (isDataLost(error)) return `${replace}. To ${save}`
   const code = exitCodeForError(error)
   if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)
     return `to join the cluster as a new member, start with an empty data directory and --join PEER_URL. To ${save}`

@@ -46,6 +46,21 @@ export class DataMissing extends StartupError {
   }
 }
 
+/** A directory of the running member is gone, and may only have been moved. */
+export class DirectoryLost extends StartupError {
+  /** False if only a log's directory is gone. */
+  readonly includesState: boolean
+
+  constructor(path: string, includesState: boolean) {
+    super(
+      'dataLost',
+      `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
+        'If the directory was moved, move it back',
+    )
+    this.includesState = includesState
+  }
+}
+
 /** @throws StartupError if this server's version or protocol level is incompatible with the cluster's */
 export function rejectOlderServer(
   server: string,

@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import type { WrittenSegment } from '../../../storage/wal/verify-segment.ts'
-import { StartupError } from '../directory/startup-error.ts'
+import { DirectoryLost } from '../directory/startup-error.ts'
 
 /** FUSE and NFS keep a deleted file under such a name while it is open, so `rm -r` leaves its directories in place. */
 const deletedName = /^\.(fuse_hidden|nfs)[0-9a-f]+$/
@@ -32,11 +32,7 @@ export class DirectoryCheck {
       // A log that is emptied is written again from memory, and a state is repaired, as long as the rest is there.
       if (!isInPlace || (path === this.#member && !(await this.#containsFile(path)))) {
         // The exit code keeps a supervisor from restarting the member, which would bootstrap an empty store.
-        return new StartupError(
-          'dataLost',
-          `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
-            'If the directory was moved, move it back',
-        )
+        return new DirectoryLost(path, path === this.#member)
       }
       this.#directories.set(path, identity)
     }
