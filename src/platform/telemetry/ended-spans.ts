@@ -8,6 +8,7 @@ import * as api from '@opentelemetry/api'
 import { millisToHrTime } from '@opentelemetry/core'
 import { NodeSDK, type NodeSDKConfiguration } from '@opentelemetry/sdk-node'
 import { AlwaysOnSampler } from '@opentelemetry/sdk-trace'
+import { defined } from '../../base/assert.ts'
 import type { Attributes, SpanKind } from './tracing.ts'
 
 export interface SpanEvent {
@@ -43,23 +44,25 @@ const groupSpans = 256
 const groupDelayMs = 1_000
 
 /**
- * The SDK's providers can be reached only as the global ones, which may belong to a preloaded agent. They must not stay
- * registered either, because a library's spans would get the IDs of the span being recorded.
+ * Starts the SDK, and returns its provider instead of letting the SDK register it globally. The global provider may belong
+ * to a preloaded agent, and a library's spans would get the IDs of the span being recorded.
  */
-function withOwnProviders<T>(work: () => T): T {
-  const [tracers, loggers] = [api.trace.getTracerProvider(), api.logs.getLoggerProvider()]
-  const unregister = (): void => {
-    api.trace.disable()
-    api.logs.disable()
+function startUnregistered(sdk: NodeSDK): api.TracerProvider {
+  const { setGlobalTracerProvider } = api.trace
+  const { setGlobalLoggerProvider } = api.logs
+  let provider: api.TracerProvider | undefined
+  api.trace.setGlobalTracerProvider = (created) => {
+    provider = created
+    return true
   }
-  unregister()
+  api.logs.setGlobalLoggerProvider = () => true
   try {
-    return work()
+    sdk.start()
   } finally {
-    unregister()
-    api.trace.setGlobalTracerProvider(tracers)
-    api.logs.setGlobalLoggerProvider(loggers)
+    Object.assign(api.trace, { setGlobalTracerProvider })
+    Object.assign(api.logs, { setGlobalLoggerProvider })
   }
+  return defined(provider, 'the SDK has created a tracer provider')
 }
 
 export class EndedSpans {
@@ -87,10 +90,7 @@ export class EndedSpans {
       // @ts-expect-error The SDK documents null as "none", but its types omit that.
       contextManager: null,
     })
-    this.#tracer = withOwnProviders(() => {
-      this.#sdk.start()
-      return api.trace.getTracer('keelson')
-    })
+    this.#tracer = startUnregistered(this.#sdk).getTracer('keelson')
   }
 
   add(span: EndedSpan): void {

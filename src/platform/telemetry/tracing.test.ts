@@ -296,7 +296,6 @@ test("a preloaded provider keeps its own spans, and gets none of the member's", 
   const collector = await startCollector()
   t.after(collector.close)
   const exporter = new InMemorySpanExporter()
-  api.trace.disable()
   t.after(() => api.trace.disable())
   api.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }))
   const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, silent)
@@ -305,6 +304,20 @@ test("a preloaded provider keeps its own spans, and gets none of the member's", 
   await close()
   const names = [collector.spans(), exporter.getFinishedSpans()].map((spans) => spans.map(({ name }) => name))
   assert.deepEqual(names, [['member'], ['agent']])
+})
+
+test('an agent with another version of the API keeps its registration, and the member still exports', async (t) => {
+  const collector = await startCollector()
+  t.after(collector.close)
+  const key = Symbol.for('opentelemetry.js.api.1')
+  const [own, agent] = [Reflect.get(globalThis, key), { version: '1.9.0', trace: new TracerProvider({}) }]
+  Reflect.set(globalThis, key, { ...agent })
+  t.after(() => Reflect.set(globalThis, key, own))
+  const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, silent)
+  tracer.start('member', { always: true })?.end()
+  await close()
+  assert.equal(collector.spans()[0]?.name, 'member')
+  assert.equal(Reflect.get(globalThis, key).trace, agent.trace)
 })
 
 test('malformed resource attributes are reported', async () => {
