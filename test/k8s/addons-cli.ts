@@ -6,11 +6,11 @@ import { goBuild, installOnce } from '../support/install.ts'
 import { addonsDirectory, addonsModule, operatorManifests } from './addons.ts'
 
 const operator = 'github.com/prometheus-operator/prometheus-operator'
-const packages = [
-  './network-policy',
-  'github.com/prometheus/prometheus/cmd/prometheus',
-  `${operator}/cmd/operator`,
-  `${operator}/cmd/prometheus-config-reloader`,
+const programs = [
+  { module: addonsModule, name: './network-policy' },
+  { module: addonsModule, name: `${operator}/cmd/operator` },
+  { module: addonsModule, name: `${operator}/cmd/prometheus-config-reloader` },
+  { module: join(addonsModule, 'prometheus'), name: 'github.com/prometheus/prometheus/cmd/prometheus' },
 ]
 /** Prometheus's other service discoveries need the clouds' SDKs, which are large. */
 const tags = ['remove_all_sd', 'enable_kubernetes_sd']
@@ -25,12 +25,14 @@ function copyOperatorManifests(): void {
 }
 
 function build(): boolean {
-  if (!packages.every((name) => goBuild(addonsModule, join(addonsDirectory, 'bin/'), name, tags))) return false
+  if (!programs.every(({ module, name }) => goBuild(module, join(addonsDirectory, 'bin/'), name, tags))) return false
   copyOperatorManifests()
   return true
 }
 
 if (!installOnce(addonsDirectory, build)) {
-  console.error('cannot build the Prometheus Operator, Prometheus and kube-router: they need Go on the PATH')
+  console.error(
+    'cannot build the Prometheus Operator, Prometheus and kube-router: check that Go is on the PATH, and see the errors above',
+  )
   process.exitCode = 1
 }

@@ -14,14 +14,23 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
+	"github.com/cloudnativelabs/kube-router/v2/pkg/svcip"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/utils"
 	"github.com/vishvananda/netns"
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
 )
+
+// watched implements netpol.Informers.
+type watched struct{ pods, namespaces, policies cache.SharedIndexInformer }
+
+func (w watched) Pods() cache.SharedIndexInformer            { return w.pods }
+func (w watched) Namespaces() cache.SharedIndexInformer      { return w.namespaces }
+func (w watched) NetworkPolicies() cache.SharedIndexInformer { return w.policies }
 
 func main() {
 	kubeconfig := flag.String("kubeconfig", "", "credentials for the API server")
@@ -37,16 +46,18 @@ func main() {
 
 	client := kubernetes.NewForConfigOrDie(must(clientcmd.BuildConfigFromFlags(*server, *kubeconfig)))
 	node := must(client.CoreV1().Nodes().List(context.Background(), metav1.ListOptions{})).Items[0]
-	nodeIP := must(utils.GetPrimaryNodeIP(&node)).String()
+	nodeIP := must(utils.NewRemoteKRNode(&node)).GetPrimaryNodeIP().String()
 	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(func(object any) (any, error) {
 		if pod, ok := object.(*v1.Pod); ok && pod.Status.HostIP != "" {
 			pod.Status.HostIP = nodeIP
 		}
 		return object, nil
 	}))
-	pods := factory.Core().V1().Pods().Informer()
-	namespaces := factory.Core().V1().Namespaces().Informer()
-	policies := factory.Networking().V1().NetworkPolicies().Informer()
+	objects := watched{
+		pods:       factory.Core().V1().Pods().Informer(),
+		namespaces: factory.Core().V1().Namespaces().Informer(),
+		policies:   factory.Networking().V1().NetworkPolicies().Informer(),
+	}
 	never := make(chan struct{})
 	factory.Start(never)
 	factory.WaitForCacheSync(never)
@@ -54,15 +65,12 @@ func main() {
 	config := options.NewKubeRouterConfig()
 	config.EnableIPv4 = true
 	config.HostnameOverride = node.Name
-	config.ClusterIPCIDRs = []string{*services}
+	ranges := must(svcip.NewValidator(svcip.Config{ClusterIPCIDRs: []string{*services}, EnableIPv4: true}))
 	iptables, ipsets, err := netpol.NewIPTablesHandlers(config)
 	if err != nil {
 		log.Fatal(err)
 	}
-	controller := must(netpol.NewNetworkPolicyController(client, config, pods, policies, namespaces, &sync.Mutex{}, iptables, ipsets))
-	must(pods.AddEventHandler(controller.PodEventHandler))
-	must(namespaces.AddEventHandler(controller.NamespaceEventHandler))
-	must(policies.AddEventHandler(controller.NetworkPolicyEventHandler))
+	controller := must(netpol.NewNetworkPolicyController(client, config, objects, &sync.Mutex{}, nil, iptables, ipsets, ranges, nil))
 
 	// The controller blocks until its heartbeat is received.
 	heartbeats := make(chan *healthcheck.ControllerHeartbeat)
