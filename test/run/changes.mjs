@@ -126,7 +126,7 @@ export const rows = [
   },
   {
     paths: commands('doctor', 'kept', 'snapshot-', 'shared/cluster-observer', 'shared/snapshot-'),
-    tests: below('test/e2e/recovery', 'halted-member', 'kept-data', 'salvage', 'scrub'),
+    tests: below('test/e2e/recovery', 'halted-member', 'kept-data', 'lost-directory', 'salvage', 'scrub'),
   },
   { paths: commands('replica/', 'doctor'), tests: ['test/e2e/replica/keelsonctl-replica'] },
   { paths: commands('downgrade', 'member', 'move-leader'), features: ['membership'] },

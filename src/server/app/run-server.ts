@@ -114,17 +114,17 @@ async function runOnce(
       return { quarantine: { phase: SlotPhase.FOREIGN_DATA, reason: errorMessage(reason.error) } }
     }
     if (host !== undefined) await orKill(host.recordFailure(reason.error))
-    const advice = adviseOnLostData(config, reason.error)
-    const isExpected =
-      advice !== undefined || reason.error instanceof ForceAlreadyUsed || exitCodeForError(reason.error) !== 1
+    const error = host === undefined ? reason.error : await orKill(host.explainFailure(reason.error))
+    const advice = adviseOnLostData(config, error)
+    const isExpected = advice !== undefined || error instanceof ForceAlreadyUsed || exitCodeForError(error) !== 1
     logger.fatal('stopping this member after a fatal error', {
       // The logger adds the stack trace of an Error.
-      error: isExpected && reason.error instanceof Error ? errorText(reason.error) : reason.error,
+      error: isExpected && error instanceof Error ? errorText(error) : error,
       advice,
-      stack: reason.error instanceof Error && !isExpected ? reason.error.stack : undefined,
+      stack: error instanceof Error && !isExpected ? error.stack : undefined,
     })
     // In-memory state can no longer be trusted, so nothing is flushed. The next start recovers from the WAL.
-    return { code: exitCodeForError(reason.error) }
+    return { code: exitCodeForError(error) }
   }
   logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir })
   const notified = restartsInProcess ? undefined : reportToSystemd('STOPPING=1', logger)

@@ -1,4 +1,5 @@
 /** Startup log lines. They match etcd's, except that `--log-format=text` uses shorter ones. */
+import { resolve } from 'node:path'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import { quoteShellWord } from '../../base/shell-word.ts'
@@ -19,7 +20,13 @@ import {
   startupExitCodes,
 } from '../member/directory/startup-error.ts'
 import { WrongDirectory } from '../member/identity/wrong-directory.ts'
-import { adviceFor, RepairImpossible, replacementAdvice, restoreCommand } from '../member/repair/status.ts'
+import {
+  adviceFor,
+  RepairImpossible,
+  replacementAdvice,
+  restoreBackupCommand,
+  restoreCommand,
+} from '../member/repair/status.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/space/memory-budget.ts'
 
 /** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
@@ -81,16 +88,18 @@ export function logFailedStart(config: Config, logger: Logger, error: unknown): 
 export function adviseOnLostData(config: Config, error: unknown): string | undefined {
   const { name, dataDir, walDir } = config
   const peerUrls = urlStrings(config.advertisePeerUrls)
-  const walFlag = walDir === '' ? '' : ` --source-wal-dir ${quoteShellWord(walDir)}`
+  const hasLostWal = error instanceof DirectoryLost && resolve(error.path) === resolve(walDir)
+  const walFlag = walDir === '' || hasLostWal ? '' : ` --source-wal-dir ${quoteShellWord(walDir)}`
   const save = `save the intact data, run: keelsonctl snapshot save --data-dir ${quoteShellWord(dataDir)}${walFlag} saved.db`
   if (error instanceof RepairImpossible) return `${adviceFor(error.obstacle, name, peerUrls)}. To ${save}`
   // Its data may only be unmounted, and this directory has none of it to save.
   if (error instanceof WrongDirectory || error instanceof DataMissing)
     return `if the volume is lost, ${replacementAdvice(name, peerUrls)}`
-  const replace = `${replacementAdvice(name, peerUrls)}. If this is the only member, ${restoreCommand}`
+  const replaceOr = `${replacementAdvice(name, peerUrls)}. If this is the only member,`
+  const withState = `${restoreCommand}. To ${save}`
   if (error instanceof DirectoryLost)
-    return `if the directory is lost, ${replace}${error.includesState ? '' : `. To ${save}`}`
-  if (isDataLost(error)) return `${replace}. To ${save}`
+    return `if the directory is lost, ${replaceOr} ${error.includesState ? restoreBackupCommand : withState}`
+  if (isDataLost(error)) return `${replaceOr} ${withState}`
   const code = exitCodeForError(error)
   if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)
     return `to join the cluster as a new member, start with an empty data directory and --join PEER_URL. To ${save}`

@@ -21,6 +21,7 @@ import { startThread } from './bulk/start-thread.ts'
 import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'
 import type { MemberCondition } from './condition/member-condition.ts'
 import { type LockedDataDirectory, lockDataDirectory } from './directory/data-directory.ts'
+import { exitCodeForError } from './directory/startup-error.ts'
 import type { Member } from './member.ts'
 import type { RepairStatus } from './repair/status.ts'
 import { checkSameCluster } from './start/survey.ts'
@@ -87,6 +88,18 @@ export class Host implements MemberPort {
   /** See `Supervisor.recordFailure`. */
   recordFailure(failure: unknown): Promise<void> {
     return this.#supervisor.recordFailure(failure)
+  }
+
+  /**
+   * Returns the cause to report for a fatal error. A write can fail on a moved or deleted directory before the periodic check
+   * notices the loss. The exit code must still prevent a restart, which would create an empty directory. Never rejects.
+   */
+  async explainFailure(failure: unknown): Promise<unknown> {
+    if (exitCodeForError(failure) !== 1) return failure
+    const loss = await this.#directory
+      .findLoss()
+      .catch((error: unknown) => this.#options.logger.debug('cannot check the data directory', { error }))
+    return loss ?? failure
   }
 
   get condition(): MemberCondition {

@@ -1,6 +1,6 @@
 /** What the damage sweep does differently for Keelson and etcd. */
 import assert from 'node:assert/strict'
-import { cp, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { ScrubberService, type ScrubStatus } from '../../../src/generated/keelson/scrub.ts'
 import { realFiles } from '../../../src/platform/io/real-files.ts'
@@ -8,7 +8,7 @@ import { readLog } from '../../../src/storage/wal/reader.ts'
 import { methods, type TestClient } from '../../support/client.ts'
 import { type ClusterMember, type ClusterOptions, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { type EtcdCluster, type EtcdMember, startEtcdCluster } from '../../support/etcd-cluster.ts'
-import { root } from '../../support/patch.ts'
+import { copyWithSmallSegments } from '../../support/small-segments.ts'
 
 export type Member = ClusterMember | EtcdMember
 
@@ -26,7 +26,6 @@ export interface KeelsonServer extends Server {
 
 /** The log is truncated often, and keeps a few segments that the state already covers. */
 const args = ['--election-timeout=500', '--snapshot-count=60', '--snapshot-catchup-entries=30']
-const segmentBytes = 16 * 1024
 
 export const etcd: Server = {
   startCluster: async () => {
@@ -62,18 +61,4 @@ export async function prepareKeelson(directory: string): Promise<KeelsonServer> 
       return segments.slice(first).map(({ path }) => relative(dataDir, path))
     },
   }
-}
-
-/** The size of a segment is a constant, and writing 64 MiB for each segment would take most of a trial's time. */
-async function copyWithSmallSegments(directory: string): Promise<string> {
-  const filter = (path: string): boolean => !/\.(map|d\.ts)$/.test(path)
-  await cp(join(root, 'dist'), join(directory, 'dist'), { recursive: true, filter })
-  for (const name of ['package.json', 'node_modules']) await symlink(join(root, name), join(directory, name))
-  // The bundler numbers the names that several modules use.
-  const constant = /options\d*\.segmentBytes \?\? 64 \* MiB\d*/
-  const script = join(directory, 'dist/programs/keelson-server.cjs')
-  const text = await readFile(script, 'utf8')
-  assert.ok(constant.test(text), `the build does not contain ${constant}: bring this replacement up to date`)
-  await writeFile(script, text.replace(constant, String(segmentBytes)))
-  return join(directory, 'dist/cli/keelson.js')
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { readdir, rename, rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startCluster } from '../../support/cluster.ts'
@@ -39,19 +39,4 @@ test('doctor --scrub repairs the log of a single member and names a damaged tabl
     running.transcript(),
     /wal was deleted or replaced.*if the directory is lost, replace.*To save the intact data/,
   )
-})
-
-test('a member whose data directory is moved says to move it back, and then serves its data again', async () => {
-  await using cluster = await startCluster({ members: 1 })
-  const member = cluster.member(0)
-  await member.client.put('key', 'kept')
-  const { running } = member
-  await rename(member.dataDir, `${member.dataDir}.moved`)
-  assert.equal((await running.ended()).code, 7)
-  assert.match(running.transcript(), /move it back.*if the directory is lost, replace/)
-  assert.doesNotMatch(running.transcript(), /snapshot save/)
-  await member.kill()
-  await rename(`${member.dataDir}.moved`, member.dataDir)
-  await member.start()
-  assert.equal(String(await member.client.get('key')), 'kept')
 })

@@ -14,6 +14,7 @@ import type { Files } from '../../../platform/io/files.ts'
 import { guardDirectory } from '../../../platform/io/guarded-files.ts'
 import { realProcesses } from '../../../platform/io/processes.ts'
 import { dataNames, memberDirectory, walDirectory } from '../data-files.ts'
+import { DirectoryLost } from './startup-error.ts'
 
 export interface DataDirectory {
   readonly path: string
@@ -28,9 +29,11 @@ export interface DataDirectory {
 export interface LockedDataDirectory extends DataDirectory {
   /** Files that never change a new directory at the path of this one. */
   readonly files: Files
+  /** Returns the error with which the member must stop, if its directory or the WAL's is no longer the one that was locked. */
+  findLoss(): Promise<DirectoryLost | undefined>
   /**
    * Takes or releases the outer lock, which is held at first. Calls must not overlap.
-   * @throws DirectoryLocked
+   * @throws DirectoryLocked, DirectoryLost
    */
   setOuterLock(isHeld: boolean): Promise<void>
 }
@@ -56,11 +59,17 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
   const locks: DirectoryLock[] = []
   const lockMember = () => lockDirectory(files, member, realProcesses, { trustsKernelLock: true })
   let hasMember = true
-  let identity: string | undefined
+  const guards: { readonly directory: string; readonly identity: string | undefined }[] = []
   let outer: DirectoryLock | undefined
+  const findLoss = async (): Promise<DirectoryLost | undefined> => {
+    for (const { directory, identity } of guards) {
+      if (identity !== (await files.identify?.(directory))) return new DirectoryLost(directory, directory === member)
+    }
+    return undefined
+  }
   const setOuterLock = async (isHeld: boolean): Promise<void> => {
-    if (isHeld && identity !== undefined && identity !== (await files.identify?.(member)))
-      throw new Error(`${member} was deleted or replaced while this member was running`)
+    const loss = isHeld ? await findLoss() : undefined
+    if (loss !== undefined) throw loss
     const previous = outer
     outer = isHeld ? (previous ?? (await lockDirectory(files, path))) : undefined
     if (!isHeld) await previous?.release()
@@ -83,8 +92,7 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
       throw cannotAccess(cause)
     })
     if (!hasMember) locks.push(await lockMember())
-    identity = await files.identify?.(member)
-    const guards = [{ directory: member, identity }]
+    guards.push({ directory: member, identity: await files.identify?.(member) })
     if (walDir !== '' && resolve(walDir) !== resolve(member)) {
       // A separate WAL directory needs its own lock, because two data directories could point to it.
       await files.makeDirectory(walDir)
@@ -96,7 +104,7 @@ export async function lockDataDirectory(files: Files, path: string, walDir: stri
       .toSorted((a, b) => resolve(a.directory).length - resolve(b.directory).length)
       .reduce((inner, guard) => guardDirectory(inner, guard.directory, guard.identity), files)
     const limitation = locks.find((lock) => lock.limitation !== undefined)?.limitation
-    return { path, limitation, member, wal, files: guarded, setOuterLock, release }
+    return { path, limitation, member, wal, files: guarded, findLoss, setOuterLock, release }
   } catch (error) {
     await release()
     throw error

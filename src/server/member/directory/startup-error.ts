@@ -48,6 +48,7 @@ export class DataMissing extends StartupError {
 
 /** A directory of the running member is gone, and may only have been moved. */
 export class DirectoryLost extends StartupError {
+  readonly path: string
   /** False if only a log's directory is gone. */
   readonly includesState: boolean
 
@@ -57,6 +58,7 @@ export class DirectoryLost extends StartupError {
       `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
         'If the directory was moved, move it back',
     )
+    this.path = path
     this.includesState = includesState
   }
 }

@@ -1,0 +1,58 @@
+/** A directory is moved or deleted under a running member. */
+import assert from 'node:assert/strict'
+import { rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { startCluster } from '../../support/cluster.ts'
+import { fillStore } from '../../support/large-store.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { copyWithSmallSegments, segmentBytes } from '../../support/small-segments.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
+
+test('a member whose data directory is moved says to move it back, and then serves its data again', async () => {
+  await using cluster = await startCluster({ members: 1 })
+  const member = cluster.member(0)
+  await member.client.put('key', 'kept')
+  const { running } = member
+  await rename(member.dataDir, `${member.dataDir}.moved`)
+  assert.equal((await running.ended()).code, 7)
+  assert.match(running.transcript(), /move it back.*if the directory is lost, replace/)
+  assert.doesNotMatch(running.transcript(), /snapshot save|restore a backup or this data directory/)
+  await member.kill()
+  await rename(`${member.dataDir}.moved`, member.dataDir)
+  await member.start()
+  assert.equal(String(await member.client.get('key')), 'kept')
+})
+
+test('a voter whose write fails on its moved directory gives the same advice and exit code', async (t) => {
+  await using cluster = await startCluster({ program: await copyWithSmallSegments(testDirectory(t)) })
+  const leader = await cluster.leader()
+  const [member] = await cluster.followers()
+  const { running } = member
+  await rename(member.dataDir, `${member.dataDir}.moved`)
+  // Each write needs a new segment.
+  for (const key of ['a', 'b', 'c']) await leader.client.put(key, Buffer.alloc(2 * segmentBytes))
+  assert.equal((await running.ended()).code, 7)
+  assert.match(running.transcript(), /move it back.*if the directory is lost, replace/)
+  await member.kill()
+  await rename(`${member.dataDir}.moved`, member.dataDir)
+  await member.start()
+  assert.equal((await member.client.get('c'))?.length, 2 * segmentBytes)
+})
+
+test('a member that loses its --wal-dir prints a command that saves its state', async (t) => {
+  const [walDir, file] = ['wal', 'saved.db'].map((name) => join(testDirectory(t), name))
+  await using cluster = await startCluster({ members: 1, args: [`--wal-dir=${walDir}`] })
+  const member = cluster.member(0)
+  await fillStore(member)
+  const { running } = member
+  await rm(walDir, { recursive: true, maxRetries: 3 })
+  const { advice } = await running.waitForLine(({ level }) => level === 'fatal')
+  assert.equal((await running.ended()).code, 7)
+  await member.kill()
+  const command = /keelsonctl (snapshot save .*) saved\.db/.exec(String(advice))[1]
+  const saved = await runKeelsonctl([...command.split(' '), file])
+  assert.equal(saved.status, 0, saved.stderr)
+  assert.match(saved.stderr, /there is no log, so the last writes may be missing/)
+  assert.match((await runKeelsonctl(['snapshot', 'status', file])).stdout, /, 21, 20, /)
+})
