@@ -2,10 +2,12 @@
 import { DiagLogLevel, diag } from '@opentelemetry/api'
 import { setGlobalErrorHandler } from '@opentelemetry/core'
 import { toError } from '../../base/error-message.ts'
+import { errorCode } from '../io/files.ts'
 import type { Logger, LogLineFields } from './log.ts'
 
 /** The minimum interval between warnings that differ only in their numbers. */
 const warnIntervalMs = 60_000
+const invalidHeaderName = 'a header has an invalid name: write OTEL_EXPORTER_OTLP_HEADERS as NAME=VALUE,NAME=VALUE'
 
 /** Sets the SDK's process-wide logger and error handler, and returns the handler. */
 export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropped: (error: unknown) => void } {
@@ -31,8 +33,11 @@ export function logSdkProblems(logger: Pick<Logger, 'warn'>): { readonly onDropp
   const ignore = (): void => {}
   const listener = { error: warn, warn, info: ignore, debug, verbose: ignore }
   diag.setLogger(listener, { logLevel: DiagLogLevel.DEBUG, suppressOverrideMessage: true })
-  const onDropped = (error: unknown): void =>
-    warnThrottled('dropped spans that could not be exported', { error: toError(error) })
+  const onDropped = (cause: unknown): void => {
+    // Node.js also quotes the name of a mistyped header.
+    const error = errorCode(cause) === 'ERR_INVALID_HTTP_TOKEN' ? invalidHeaderName : toError(cause)
+    warnThrottled('dropped spans that could not be exported', { error })
+  }
   setGlobalErrorHandler(onDropped)
   return { onDropped }
 }

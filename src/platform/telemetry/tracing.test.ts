@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { inspect } from 'node:util'
 import { ServerCredentials } from '@grpc/grpc-js'
 import * as api from '@opentelemetry/api'
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
@@ -357,7 +358,11 @@ const settings: { variables: Record<string, string>; address?: string; spans?: s
     variables: { OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Bearer secret==' },
     warning: /^(?!.*secret).*ignoring a header/s,
   },
-  { variables: { ...http, OTEL_EXPORTER_OTLP_HEADERS: 'a b=1' }, spans: [], warning: /dropped spans/ },
+  {
+    variables: { ...http, OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Bearer secret==' },
+    spans: [],
+    warning: /^(?!.*secret)dropped spans.*OTEL_EXPORTER_OTLP_HEADERS/s,
+  },
   { variables: {}, address: '::1:PORT', spans: [], warning: /^tracing is off/ },
   { variables: { OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '0' }, warning: /ignoring OTEL_BSP/ },
   { variables: { OTEL_SDK_DISABLED: 'TRUE' }, spans: [] },
@@ -376,7 +381,7 @@ for (const { variables, address = '127.0.0.1:PORT', spans = ['sampled'], warning
     const fill = (text: string): string => text.replaceAll('PORT"', `${collector.port}"`)
     const given = JSON.parse(fill(JSON.stringify({ variables, address })))
     const warnings: string[] = []
-    const logger = { warn: (line: string, fields?: object) => void warnings.push(line + JSON.stringify(fields)) }
+    const logger = { warn: (line: string, fields?: object) => void warnings.push(line + inspect(fields)) }
     await withVariables(given.variables, async () => {
       const tracing = await tryTracing({ ...options, endpoint: given.address }, logger)
       tracing?.tracer.start('sampled', { traceparent: `00-${trace}-${parent}-01` })?.end()
