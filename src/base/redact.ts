@@ -5,6 +5,8 @@
  * password. `redactText` is the second line of defense, for the values that libraries and the system put into their errors.
  */
 
+import { errorMessage } from './error-message.ts'
+
 export const redacted = '[redacted]'
 
 /** A private key that was given in place of its file's name. */
@@ -80,4 +82,12 @@ export function redactStrayWord(words: readonly string[], index: number): string
   }
   const flag = words.slice(0, index).findLast((word) => word.startsWith('-'))
   return flag !== undefined && isLogin(flag) ? redacted : redactArgument(words[index] ?? '')
+}
+
+/**
+ * The message of a YAML parser that runs with `prettyErrors: false`. The library quotes the offending text after a colon,
+ * and that text may be a password that begins with `*` or `|`.
+ */
+export function redactYamlError(error: unknown): string {
+  return errorMessage(error).replace(/(?<=\S): .*/s, '')
 }

@@ -33,14 +33,34 @@ test('the files of KUBECONFIG are merged as by kubectl: the first wins, and empt
   assert.throws(() => summary('test'), /there is no context test in .*staging/)
 })
 
-test('a syntax error names the file and the line, but quotes no credential', (t) => {
+for (const [rest, message] of [
+  ['sesame\n   name: a', /at line 4, column \d+/],
+  ['>- sesame', /at line 3, column \d+/],
+  ['|sesame', /at line 3, column \d+/],
+  ['*sesame', /Unresolved alias/],
+] as const) {
+  test(`the syntax error in ${JSON.stringify(`token: ${rest}`)} names the file, but quotes no credential`, (t) => {
+    const file = join(testDirectory(t), 'config')
+    writeFileSync(file, `users:\n- user:\n    token: ${rest}\n`)
+    assert.throws(() => loadContext([file]), { message: new RegExp(`^cannot read .*config: .*${message.source}`) })
+    assert.throws(
+      () => loadContext([file]),
+      (error) => !inspect(error).includes('sesame'),
+    )
+  })
+}
+
+test('a thousand contexts can inherit from one anchor', (t) => {
   const file = join(testDirectory(t), 'config')
-  writeFileSync(file, 'users:\n- user:\n    token: sesame\n   name: a\n')
-  assert.throws(
-    () => loadContext([file]),
-    (error) =>
-      /cannot read .*config: .*at line 4, column \d+/.test(inspect(error)) && !inspect(error).includes('sesame'),
-  )
+  const lines = [
+    'clusters: [{name: c, cluster: {server: "https://c.example"}}]',
+    'contexts:',
+    '- {name: base, context: &base {cluster: c}}',
+    ...Array.from({ length: 1000 }, (_, i) => `- {name: c${i}, context: {<<: *base, namespace: n${i}}}`),
+  ]
+  writeFileSync(file, lines.join('\n'))
+  const { cluster, namespace } = loadContext([file], 'c999')
+  assert.deepEqual([cluster.server, namespace], ['https://c.example', 'n999'])
 })
 
 test('a context and a user inherit through merge keys, as with kubectl', (t) => {

@@ -6,9 +6,13 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node'
-import { parse } from 'yaml'
+import { LineCounter, parse, YAMLParseError } from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
+import { redactYamlError } from '../../base/redact.ts'
 import { readText } from '../../platform/io/text-file.ts'
+
+/** A generated kubeconfig may derive each of its contexts from one anchor. The parser's default allows only 100. */
+const maxAliasCount = 10_000
 
 export interface KubeContext {
   /** '' for the pod's service account. */
@@ -90,15 +94,24 @@ function readKubeconfig(file: string): { file: string; config: KubeConfig; raw: 
   try {
     const text = readText(file)
     if (!/^\s*[^\s#]/m.test(text)) return []
-    // The library's parser ignores merge keys. A warning would quote the file.
-    const raw: RawKubeconfig = parse(text, { merge: true, logLevel: 'error' })
+    const raw = parseKubeconfig(text)
     const config = new KubeConfig()
     config.loadFromString(JSON.stringify(raw), { onInvalidEntry: 'filter' })
     config.makePathsAbsolute(dirname(file))
     return [{ file, config, raw }]
   } catch (error) {
-    // The parser's further lines quote the file, which holds credentials.
-    throw new Error(`cannot read ${file}: ${errorMessage(error).split('\n', 1)[0]}`)
+    throw new Error(`cannot read ${file}: ${errorMessage(error)}`)
+  }
+}
+
+/** The Kubernetes library's parser ignores merge keys. Neither an error nor a warning may quote the file, which holds credentials. */
+function parseKubeconfig(text: string): RawKubeconfig {
+  const lineCounter = new LineCounter()
+  try {
+    return parse(text, { merge: true, maxAliasCount, lineCounter, logLevel: 'error', prettyErrors: false })
+  } catch (error) {
+    const at = error instanceof YAMLParseError ? lineCounter.linePos(error.pos[0]) : undefined
+    throw new Error(redactYamlError(error) + (at === undefined ? '' : ` at line ${at.line}, column ${at.col}`))
   }
 }
 

@@ -7,8 +7,7 @@
 
 import { createRequire } from 'node:module'
 import type * as yaml from 'yaml'
-import { errorMessage } from '../../base/error-message.ts'
-import { redactArgument } from '../../base/redact.ts'
+import { redactArgument, redactYamlError } from '../../base/redact.ts'
 import { maxDepth, PositionError, rejectZeroBytes, tooDeep, tooManyValues } from '../../operations/key-files/syntax.ts'
 import { checkYamlSize } from '../../operations/key-files/yaml-size.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
@@ -39,14 +38,9 @@ export function parseConfigYaml(path: string, content: string): ParsedYaml {
   try {
     return parse(path, text)
   } catch (cause) {
-    const reason = cause instanceof PositionError ? cause.describe(text) : describeSyntaxError(cause)
+    const reason = cause instanceof PositionError ? cause.describe(text) : redactYamlError(cause)
     throw invalidConfigError(`cannot read config file ${path}: ${reason}`, { cause })
   }
-}
-
-/** The library quotes the offending text after a colon. That text may be a password that begins with `*` or `|`. */
-function describeSyntaxError(error: unknown): string {
-  return errorMessage(error).replace(/(?<=\S): .*/s, '')
 }
 
 function parse(path: string, text: string): ParsedYaml {
@@ -66,7 +60,7 @@ function parse(path: string, text: string): ParsedYaml {
     prettyErrors: false,
   })
   const [error] = first?.errors ?? []
-  if (error !== undefined) throw new PositionError(error.pos[0], describeSyntaxError(error))
+  if (error !== undefined) throw new PositionError(error.pos[0], redactYamlError(error))
   const warning = (msg: string, fields = {}): DeferredLogLine => ({ level: 'warn', msg, fields: { path, ...fields } })
   const log = [...findRepeatedKeys(first?.contents ?? null)].map((key) =>
     warning('duplicate key in the config file; using the last value', { key: redactArgument(key) }),
