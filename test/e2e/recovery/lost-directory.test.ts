@@ -28,6 +28,7 @@ test('a voter whose write fails on its moved directory gives the same advice and
   await using cluster = await startCluster({ program: await copyWithSmallSegments(testDirectory(t)) })
   const leader = await cluster.leader()
   const [member] = await cluster.followers()
+  assert.ok(member)
   const { running } = member
   await rename(member.dataDir, `${member.dataDir}.moved`)
   // Each write needs a new segment.
@@ -41,7 +42,9 @@ test('a voter whose write fails on its moved directory gives the same advice and
 })
 
 test('a member that loses its --wal-dir prints a command that saves its state', async (t) => {
-  const [walDir, file] = ['wal', 'saved.db'].map((name) => join(testDirectory(t), name))
+  const directory = testDirectory(t)
+  const walDir = join(directory, 'wal')
+  const file = join(directory, 'saved.db')
   await using cluster = await startCluster({ members: 1, args: [`--wal-dir=${walDir}`] })
   const member = cluster.member(0)
   await fillStore(member)
@@ -50,7 +53,8 @@ test('a member that loses its --wal-dir prints a command that saves its state', 
   const { advice } = await running.waitForLine(({ level }) => level === 'fatal')
   assert.equal((await running.ended()).code, 7)
   await member.kill()
-  const command = /keelsonctl (snapshot save .*) saved\.db/.exec(String(advice))[1]
+  const command = /keelsonctl (snapshot save .*) saved\.db/.exec(String(advice))?.[1]
+  assert.ok(command, String(advice))
   const saved = await runKeelsonctl([...command.split(' '), file])
   assert.equal(saved.status, 0, saved.stderr)
   assert.match(saved.stderr, /there is no log, so the last writes may be missing/)
