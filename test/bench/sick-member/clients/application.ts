@@ -66,8 +66,9 @@ export class Application {
   /** Updates the fates. Returns true if they are settled and calls work again. */
   async inspect(store: TestClient, healedAtMs: number): Promise<boolean> {
     this.#driver.throwIfExited()
-    const calls = this.#decidedCalls(healedAtMs)
-    if (!this.#isReleased && calls.some(({ task }) => errorOf(task) === undefined)) {
+    const latest = this.#decidedCalls(healedAtMs).slice(-recoveredCalls)
+    const hasRecovered = latest.length === recoveredCalls && latest.every(({ task }) => errorOf(task) === undefined)
+    if (!this.#isReleased && hasRecovered) {
       this.#isReleased = true
       await Promise.all([...this.#holdings.values()].map((holding) => holding.release?.(store)))
     }
@@ -77,8 +78,7 @@ export class Application {
       this.#fates[name] = fate
       areSettled &&= isSettled
     }
-    const latest = calls.slice(-recoveredCalls)
-    return areSettled && latest.length === recoveredCalls && latest.every(({ task }) => errorOf(task) === undefined)
+    return areSettled && hasRecovered
   }
 
   experience(faultAtMs: number): Experience {
