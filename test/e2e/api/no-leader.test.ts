@@ -49,6 +49,27 @@ test('a watch that requires a leader can be opened during an election', async ()
   assert.equal((await events.next()).events[0]?.kv?.value.toString(), 'v')
 })
 
+test('a login that requires a leader waits for an election', async () => {
+  await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
+  const [survivor, other] = await cluster.followers()
+  assert.ok(survivor && other)
+  const leader = await cluster.leader()
+  const { userAdd, userGrantRole, authEnable, authenticate } = AuthService.methods
+  const root = { name: 'root', password: 'sesame' }
+  await leader.client.call(userAdd, root)
+  await leader.client.call(userGrantRole, { user: 'root', role: 'root' })
+  await leader.client.call(authEnable, {})
+  const { token } = await survivor.client.call(authenticate, root)
+  await other.kill()
+  await leader.kill()
+  await eventually('nobody leads', async () => (await survivor.status(5_000, { token })).leader === 0n || undefined)
+  const [login] = await Promise.all([
+    survivor.client.call(authenticate, root, { metadata: { hasleader: 'true' }, deadlineMs: 30_000 }),
+    cluster.startAll(),
+  ])
+  assert.notEqual(login.token, '')
+})
+
 test('without a leader, requests that need one fail immediately with hasleader and time out otherwise', async () => {
   await using cluster = await startCluster({ args: ['--election-timeout=500'] })
   const [survivor, other] = await cluster.followers()

@@ -3,7 +3,7 @@
  * 1. The cluster version is v3.
  * 2. A learner serves only a few methods.
  * 3. The client API version is valid UTF-8.
- * 4. There is a leader, if the call requires one. Unlike etcd, a member accepts a long-lived stream during an election.
+ * 4. There is a leader, if the call requires one. Unlike etcd, a member accepts a long-lived stream or a login during an election.
  *
  * Before step 3, a member that is stalled or cut off may send the call to another member (`outage.ts`).
  *
@@ -13,6 +13,7 @@
 import { isUtf8 } from 'node:buffer'
 import { RequestError } from '../../../base/errors.ts'
 import { rpcTable } from '../../../base/rpc-table.ts'
+import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
 import type { MemberPort } from './member-port.ts'
 import { followsLeader, renewalPath, requiresLeader, toRetryable } from './outage.ts'
@@ -137,12 +138,14 @@ export class CallAdmission implements CallInterceptor {
     }
     this.#observer.onClientRequest(type, version === undefined || version === '' ? 'unknown' : version)
     if (!requiresLeader(call) || followsLeader(this.#backend, path)) return undefined
-    return type === 'stream' && this.#outlastsElection(path) ? undefined : new RequestError('NoLeader')
+    const opensStream = type === 'stream' || path === AuthService.methods.authenticate.path
+    return opensStream && this.#outlastsElection(path) ? undefined : new RequestError('NoLeader')
   }
 
   /**
    * The clients of a leader that stops reconnect while its successor is elected, and `NoLeader` would end their watches and
-   * sessions for good. Their streams are accepted for as long as an open one would be kept.
+   * sessions for good. Their streams are accepted for as long as an open one would be kept, and so is the login with which the
+   * Go client begins a stream.
    */
   #outlastsElection(path: string): boolean {
     const { outage, limits } = this.#backend
