@@ -84,10 +84,17 @@ export function redactStrayWord(words: readonly string[], index: number): string
   return flag !== undefined && isLogin(flag) ? redacted : redactArgument(words[index] ?? '')
 }
 
+/** Replaces the library's messages that quote the offending text in mid-sentence, by error code. */
+const yamlMessages = new Map<unknown, string>([
+  ['TAG_RESOLVE_FAILED', 'Invalid tag. Quote a value that begins with !'],
+  ['BAD_DQ_ESCAPE', 'Invalid escape sequence. Use single quotes around a value with a backslash'],
+])
+
 /**
- * The message of a YAML parser that runs with `prettyErrors: false`. The library quotes the offending text after a colon,
+ * The message of a YAML parser that runs with `prettyErrors: false`. The library usually quotes the offending text after a colon,
  * and that text may be a password that begins with `*` or `|`.
  */
 export function redactYamlError(error: unknown): string {
-  return errorMessage(error).replace(/(?<=\S): .*/s, '')
+  const code = error instanceof Error && 'code' in error ? error.code : undefined
+  return yamlMessages.get(code) ?? errorMessage(error).replace(/(?<=\S): .*/s, '')
 }

@@ -38,6 +38,8 @@ for (const [rest, message] of [
   ['>- sesame', /at line 3, column \d+/],
   ['|sesame', /at line 3, column \d+/],
   ['*sesame', /Unresolved alias/],
+  ['!sesame!', /Invalid tag.* at line 3, column \d+/],
+  ['"a\\Usesame12"', /Invalid escape sequence.* at line 3, column \d+/],
 ] as const) {
   test(`the syntax error in ${JSON.stringify(`token: ${rest}`)} names the file, but quotes no credential`, (t) => {
     const file = join(testDirectory(t), 'config')
@@ -49,6 +51,13 @@ for (const [rest, message] of [
     )
   })
 }
+
+test('only the first document of a kubeconfig counts, as with kubectl', (t) => {
+  const file = join(testDirectory(t), 'config')
+  const clusters = 'clusters: [{name: c, cluster: {server: "https://c.example"}}]'
+  writeFileSync(file, `${clusters}\ncontexts: [{name: c, context: {cluster: c}}]\n---\nclusters: []\n`)
+  assert.equal(loadContext([file], 'c').cluster.server, 'https://c.example')
+})
 
 test('a thousand contexts can inherit from one anchor', (t) => {
   const file = join(testDirectory(t), 'config')

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node'
-import { LineCounter, parse, YAMLParseError } from 'yaml'
+import { LineCounter, parseAllDocuments, YAMLParseError } from 'yaml'
 import { errorMessage } from '../../base/error-message.ts'
 import { redactYamlError } from '../../base/redact.ts'
 import { readText } from '../../platform/io/text-file.ts'
@@ -108,7 +108,10 @@ function readKubeconfig(file: string): { file: string; config: KubeConfig; raw: 
 function parseKubeconfig(text: string): RawKubeconfig {
   const lineCounter = new LineCounter()
   try {
-    return parse(text, { merge: true, maxAliasCount, lineCounter, logLevel: 'error', prettyErrors: false })
+    const [first] = parseAllDocuments(text, { merge: true, lineCounter, logLevel: 'error', prettyErrors: false })
+    const [error] = first?.errors ?? []
+    if (error !== undefined) throw error
+    return first?.toJS({ maxAliasCount }) ?? null
   } catch (error) {
     const at = error instanceof YAMLParseError ? lineCounter.linePos(error.pos[0]) : undefined
     throw new Error(redactYamlError(error) + (at === undefined ? '' : ` at line ${at.line}, column ${at.col}`))
