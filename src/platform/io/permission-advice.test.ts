@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -35,4 +36,14 @@ test('the error for an unreadable input names the file or directory that denies 
     assert.equal(adviseOnPermissions(error), undefined, 'the advice is given once')
   }
   assert.doesNotMatch(readFailure(at('missing')).message, /belongs to/)
+})
+
+test('a program that is looked up in PATH is not taken for a file in the current directory', (t) => {
+  const directory = testDirectory(t)
+  const path = join(directory, 'program')
+  writeFileSync(path, '', { mode: 0o644 })
+  const { error } = spawnSync('program', { env: { PATH: directory } })
+  assert.match(String(error), /EACCES/)
+  assert.equal(adviseOnPermissions(error), undefined)
+  assert.match(String(adviseOnPermissions(spawnSync(path).error)), /program belongs to uid \d+ and has mode 644/)
 })

@@ -32,7 +32,9 @@ export function adviseOnPermissions(error: unknown, ownDirectories: readonly str
 
 function findDeniedPath(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined
-  const { path } = error as NodeJS.ErrnoException
+  const { path, syscall } = error as NodeJS.ErrnoException
+  // A program's name is looked up in `PATH`, and the error does not say which directory denied access.
+  if (syscall?.startsWith('spawn') && !path?.includes('/')) return undefined
   return errorCode(error) === 'EACCES' && path !== undefined ? resolve(path) : findDeniedPath(error.cause)
 }
 
