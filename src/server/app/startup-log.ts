@@ -97,8 +97,10 @@ export function adviseOnLostData(config: Config, error: unknown): string | undef
     return `if the volume is lost, ${replacementAdvice(name, peerUrls)}`
   const replaceOr = `${replacementAdvice(name, peerUrls)}. If this is the only member,`
   const withState = `${restoreCommand}. To ${save}`
+  const keepWal = `. First move ${quoteShellWord(walDir)} aside, and keep it: it may hold the only copy of the writes since the backup`
+  const withoutState = restoreBackupCommand + (walDir === '' ? '' : keepWal)
   if (error instanceof DirectoryLost)
-    return `if the directory is lost, ${replaceOr} ${error.includesState ? restoreBackupCommand : withState}`
+    return `if the directory is lost, ${replaceOr} ${error.includesState ? withoutState : withState}`
   if (isDataLost(error)) return `${replaceOr} ${withState}`
   const code = exitCodeForError(error)
   if (code === startupExitCodes.removed || code === startupExitCodes.wrongCluster)

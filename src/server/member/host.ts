@@ -98,6 +98,7 @@ export class Host implements MemberPort {
     if (exitCodeForError(failure) !== 1) return failure
     const loss = await this.#directory
       .findLoss()
+      .then((found) => found ?? this.#member?.background.scrubber.findLostDirectory())
       .catch((error: unknown) => this.#options.logger.debug('cannot check the data directory', { error }))
     return loss ?? failure
   }

@@ -24,21 +24,35 @@ test('a member whose data directory is moved says to move it back, and then serv
   assert.equal(String(await member.client.get('key')), 'kept')
 })
 
-test('a voter whose write fails on its moved directory gives the same advice and exit code', async (t) => {
-  await using cluster = await startCluster({ program: await copyWithSmallSegments(testDirectory(t)) })
-  const leader = await cluster.leader()
-  const [member] = await cluster.followers()
-  assert.ok(member)
-  const { running } = member
-  await rename(member.dataDir, `${member.dataDir}.moved`)
-  // Each write needs a new segment.
-  for (const key of ['a', 'b', 'c']) await leader.client.put(key, Buffer.alloc(2 * segmentBytes))
-  assert.equal((await running.ended()).code, 7)
-  assert.match(running.transcript(), /move it back.*if the directory is lost, replace/)
-  await member.kill()
-  await rename(`${member.dataDir}.moved`, member.dataDir)
-  await member.start()
-  assert.equal((await member.client.get('c'))?.length, 2 * segmentBytes)
+for (const paths of [[''], ['member/wal'], ['member/state', 'member/wal']]) {
+  test(`a voter whose write fails after a move of DATA/${paths.join(' and ')} gives the same advice and exit code`, async (t) => {
+    const directory = testDirectory(t)
+    await using cluster = await startCluster({ program: await copyWithSmallSegments(directory) })
+    const leader = await cluster.leader()
+    const [member] = await cluster.followers()
+    assert.ok(member)
+    const { running } = member
+    const moves = paths.map((path, i) => [join(member.dataDir, path), join(directory, `moved-${i}`)] as const)
+    for (const [from, to] of moves) await rename(from, to)
+    // Each write needs a new segment.
+    for (const key of ['a', 'b', 'c']) await leader.client.put(key, Buffer.alloc(2 * segmentBytes))
+    assert.equal((await running.ended()).code, 7)
+    assert.match(running.transcript(), /move it back.*may lack the last writes.*if the directory is lost, replace/)
+    assert.doesNotMatch(running.transcript(), /replace the disk|Check the disk/)
+    await member.kill()
+    for (const [from, to] of moves) await rename(to, from)
+    await member.start()
+    assert.equal((await member.client.get('c'))?.length, 2 * segmentBytes)
+  })
+}
+
+test('a member that loses its data directory says to keep its --wal-dir', async (t) => {
+  const walDir = join(testDirectory(t), 'wal')
+  await using cluster = await startCluster({ members: 1, args: [`--wal-dir=${walDir}`] })
+  const { running, dataDir } = cluster.member(0)
+  await rename(dataDir, `${dataDir}.moved`)
+  const { advice } = await running.waitForLine(({ level }) => level === 'fatal')
+  assert.ok(String(advice).includes(`move ${walDir} aside, and keep it`), String(advice))
 })
 
 test('a member that loses its --wal-dir prints a command that saves its state', async (t) => {

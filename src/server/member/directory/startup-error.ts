@@ -56,7 +56,7 @@ export class DirectoryLost extends StartupError {
     super(
       'dataLost',
       `${path} was deleted or replaced while this member was running, so its writes are no longer stored. ` +
-        'If the directory was moved, move it back',
+        'If the directory was moved, move it back. A copy, as after a move to another file system, may lack the last writes',
     )
     this.path = path
     this.includesState = includesState

@@ -85,6 +85,7 @@ export class Scrubber {
   readonly #verifyFiles: VerifyFiles
   readonly #stopped = new AbortController()
   #record = noScrubRecord
+  #loss: Error | undefined
   #watching: Promise<void> | undefined
   #verifyingLogs: Promise<void> | undefined
   #rechecking: Promise<unknown> | undefined
@@ -127,6 +128,13 @@ export class Scrubber {
     this.#stopped.abort()
     this.#scrub?.canceled.abort()
     await Promise.all([this.#watching, this.#verifyingLogs, this.#rechecking, this.#scrub?.done])
+  }
+
+  /** See `DirectoryCheck.findLostDirectory`. Finds no new loss after `close`, because a repair may then replace a log's directory. */
+  async findLostDirectory(): Promise<Error | undefined> {
+    const lost = this.#isOnDisk ? await this.#directories.findLostDirectory() : undefined
+    if (!this.#stopped.signal.aborted) this.#loss = lost
+    return this.#loss
   }
 
   get isRunning(): boolean {
@@ -234,7 +242,7 @@ export class Scrubber {
 
   async #checkDirectories(): Promise<void> {
     const { engine, onFatal } = this.#options
-    const lost = await this.#directories.findLostDirectory()
+    const lost = await this.findLostDirectory()
     if (this.#stopped.signal.aborted) return
     if (lost !== undefined) {
       this.#stopped.abort()
