@@ -36,6 +36,13 @@ async function waitUntilSettled(): Promise<void> {
   })
 }
 
+/** Until the controller has seen the count, its summary still says that the earlier members have settled. */
+async function hibernate(): Promise<void> {
+  await release.plane.scale(0)
+  const hasStopped = async () => (await release.plane.membershipSummary()).startsWith('0/0 voters') || undefined
+  await eventually('all members have stopped', hasStopped, longLimitMs)
+}
+
 async function lifecycleSecret(): Promise<string> {
   return at(await release.plane.json('secret', 'keelson-lifecycle'), 'data', 'secret')
 }
@@ -196,12 +203,12 @@ test('under server-side apply, kubectl scale to 1 counts after a scale to 0, and
   const count = async (reason: string) => (await plane.events()).filter((event) => event.reason === reason).length
   await applyOnServer(manifests)
   await plane.settled(3)
-  await plane.scale(0)
+  await hibernate()
   await plane.scale(3)
   await plane.settled(3)
   await plane.scale(1)
   await plane.settled(1)
-  await plane.scale(0)
+  await hibernate()
   await plane.scale(1)
   await plane.settled(1)
   assert.deepEqual([await count('ReplicasSet'), await count('MemberRemoved')], [0, 2])
