@@ -173,7 +173,8 @@ for (const [reason, cause] of Object.entries<(group: FastGroup) => void>({
       Object.entries(group.status(1n).counters.closed).filter(([, count]) => count > 0),
       [[reason, 1]],
     )
-    for (let i = 0; i < 10; i++) group.beat(1n)
+    // The transfer must fail, so that member 1 still leads.
+    for (let i = 0; i < 10; i++) group.beat(1n, ({ type }) => type !== 'MsgTimeoutNow').drop()
     assert.equal(hopsOfWrite(group), 3)
   })
 }

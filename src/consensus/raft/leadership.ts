@@ -79,6 +79,9 @@ export class Leadership {
     if (this.#ticks % core.settings.heartbeatTicks !== 0) return
     core.fast.committer?.admission.review()
     this.sendHeartbeats()
+    // A target ignores the request while it cannot campaign, as when it has not yet applied its own promotion.
+    const target = this.progress.get(this.#transferee)
+    if (target !== undefined) this.#completeTransfer(target)
   }
 
   /** Also starts a round for the reads that need one. */
@@ -155,8 +158,8 @@ export class Leadership {
   }
 
   /**
-   * Stops accepting proposals until `to` has the whole log, and then tells it to campaign (Raft thesis 3.10). The attempt lasts for one
-   * election timeout. A request for another target replaces it, and one for the leader itself cancels it.
+   * Stops accepting proposals until `to` has the whole log, and then tells it to campaign (Raft thesis 3.10), again with each heartbeat.
+   * The attempt lasts for one election timeout. A request for another target replaces it, and one for the leader itself cancels it.
    */
   transferTo(to: MemberId): void {
     const core = this.#core
