@@ -9,7 +9,7 @@ import { OfferReceiver } from '../../../src/consensus/raft/early/offer-receiver.
 import { OfferSender } from '../../../src/consensus/raft/early/offer-sender.ts'
 import { EarlyCommitLeader, isPairMajority } from '../../../src/consensus/raft/early-commit.ts'
 import { reachedByQuorum } from '../../../src/consensus/raft/quorum.ts'
-import type { Replace } from './broken-fast-rules.ts'
+import type { Replace } from './replace-methods.ts'
 
 export const brokenEarlyCommitRules = {
   'early-leader-unsynced': (replace) => {

@@ -11,8 +11,7 @@ import { FastRecovery } from '../../../src/consensus/raft/fast/recovery.ts'
 import { Slots } from '../../../src/consensus/raft/fast/slots.ts'
 import { TermStartEntries } from '../../../src/consensus/raft/fast/term-start-entries.ts'
 import { FastVoter } from '../../../src/consensus/raft/fast/voter.ts'
-
-export type Replace = <T, Name extends keyof T>(prototype: T, name: Name, method: T[Name]) => void
+import type { Replace } from './replace-methods.ts'
 
 export const brokenFastRules = {
   'fast-small-quorum': (replace) => {

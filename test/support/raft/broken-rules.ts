@@ -4,7 +4,8 @@
  */
 import { Log } from '../../../src/consensus/raft/log.ts'
 import { type BrokenEarlyCommitRule, brokenEarlyCommitRules, isEarlyCommitRule } from './broken-early-commit-rules.ts'
-import { type BrokenFastRule, brokenFastRules, isFastRule, type Replace } from './broken-fast-rules.ts'
+import { type BrokenFastRule, brokenFastRules, isFastRule } from './broken-fast-rules.ts'
+import { type Replace, whileReplaced } from './replace-methods.ts'
 
 export type BrokenRule = keyof typeof brokenRules | BrokenFastRule | BrokenEarlyCommitRule
 
@@ -16,14 +17,10 @@ export const brokenRules = {
 
 /** Runs `act` with `rule` broken in this thread. `skip-fsync` is implemented by the disk: see `LyingDisk`. */
 export function whileBroken<T>(rule: BrokenRule | undefined, act: () => T): T {
-  const restores: (() => void)[] = []
-  const replace: Replace = (prototype, name, method) => {
-    const original = prototype[name]
-    restores.push(() => {
-      prototype[name] = original
-    })
-    prototype[name] = method
-  }
+  return whileReplaced((replace) => breakRule(rule, replace), act)
+}
+
+function breakRule(rule: BrokenRule | undefined, replace: Replace): void {
   if (rule === 'count-old-terms') {
     replace(Log.prototype, 'tryCommit', function (this: Log, { index }) {
       if (index <= this.committed) return false
@@ -34,9 +31,4 @@ export function whileBroken<T>(rule: BrokenRule | undefined, act: () => T): T {
   if (rule === 'vote-without-check') replace(Log.prototype, 'isAheadOf', () => false)
   if (isFastRule(rule)) brokenFastRules[rule](replace)
   if (isEarlyCommitRule(rule)) brokenEarlyCommitRules[rule](replace)
-  try {
-    return act()
-  } finally {
-    for (const restore of restores) restore()
-  }
 }
