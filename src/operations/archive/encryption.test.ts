@@ -14,7 +14,7 @@ import {
 } from '../../../test/support/archive.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
-import { findMixWarning, parseRecipients, readIdentities } from '../backup/age-keys.ts'
+import { encryptWithNewKey, findMixWarning, parseRecipients, readIdentities } from '../backup/age-keys.ts'
 import { segmentName } from './archive.ts'
 import { decrypt, encryptWithLabel, readLabel } from './encryption.ts'
 import { verifyArchive } from './verify.ts'
@@ -152,5 +152,7 @@ test('a comma separates recipients except in a comment, and a classic key next t
   assert.deepEqual(await parseRecipients([`\ufeff# Former key,${hybrid}\r\n${classic}\r\n`]), [classic])
   const both = await parseRecipients([`${classic},# Operations, second key\n${hybrid}, ${classic}`])
   assert.match(findMixWarning(both) ?? '', RegExp(`no post-quantum protection: remove or replace ${classic}$`))
+  // age-encryption 0.4 rejects the mix, which would stop the backups of those who set it up with 0.8.
+  await assert.doesNotReject(encryptWithNewKey(both, Buffer.alloc(0)))
   assert.deepEqual([findMixWarning([classic]), findMixWarning([hybrid])], [undefined, undefined])
 })
