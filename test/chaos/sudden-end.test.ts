@@ -8,7 +8,7 @@ import assert from 'node:assert/strict'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
-import { defaultRevisionBump } from '../../src/state/mvcc/types/revision-bump.ts'
+import { chooseRecoveryRevision, defaultRevisionBump } from '../../src/state/mvcc/types/revision-bump.ts'
 import { methods, TestClient } from '../support/client.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { SimulatedDisk } from '../support/simulated/disk.ts'
@@ -116,7 +116,11 @@ for (const { name, before, args = [], act, keys: want, skips = 0 } of cases) {
       const { kvs, header } = await client.call(methods.range, { key: '\0', rangeEnd: '\0' })
       const found = kvs.map(({ key }) => key)
       assert.deepEqual(found, want.toSorted(), `ended before change ${change} of ${changes}`)
-      assert.equal(Math.floor((header?.revision ?? 0) / defaultRevisionBump), skips, `ended before change ${change}`)
+      // A second skip would lead a billion revisions above the floor.
+      const revision = header?.revision ?? 0
+      const floor = chooseRecoveryRevision(0, Date.now())
+      const foundSkips = Number(revision > defaultRevisionBump) + Number(revision > floor)
+      assert.equal(foundSkips, skips, `ended before change ${change}`)
       await client.put('after', 'v')
     }
     t.diagnostic(`${changes} changes`)

@@ -62,10 +62,15 @@ export interface Origin {
   /** The settings that the current members last announced, sorted by member ID. */
   readonly memberSettings: readonly MemberSettings[]
   /**
-   * The revision at which a restored or forced cluster began: `source_revision` plus the skipped revisions. 0 if it is unknown.
+   * `source_revision` plus the revisions that the restore or the forced start skipped before the log began. 0 if it is unknown.
    * Releases up to 0.8 do not write this field, and drop it when they update the record.
    */
   readonly startRevision: number
+  /**
+   * True if the cluster skips further revisions before it serves. See src/server/member/start/restore-floor.ts. The entry that
+   * assigns the ID clears the field, and release 0.9 drops it at that entry.
+   */
+  readonly awaitsFloor: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -84,6 +89,7 @@ export interface OriginInit {
   readonly inheritsIfNew?: boolean | undefined
   readonly memberSettings?: readonly MemberSettingsInit[] | undefined
   readonly startRevision?: number | undefined
+  readonly awaitsFloor?: boolean | undefined
 }
 
 export const Origin: Codec<Origin, OriginInit> = {
@@ -166,6 +172,9 @@ export function sizeOrigin(m: OriginInit): number {
   if (m.startRevision !== undefined && m.startRevision !== 0) {
     bytes += 2 + sizeNumber(m.startRevision)
   }
+  if (m.awaitsFloor !== undefined && m.awaitsFloor) {
+    bytes += 2 + 1
+  }
   return bytes
 }
 
@@ -237,6 +246,11 @@ export function writeOrigin(m: OriginInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 1
     at = writeNumber(buffer, at, m.startRevision)
   }
+  if (m.awaitsFloor !== undefined && m.awaitsFloor) {
+    buffer[at++] = 168
+    buffer[at++] = 1
+    at = writeBool(buffer, at, m.awaitsFloor)
+  }
   return at
 }
 
@@ -255,6 +269,7 @@ const fieldsOfOrigin: FieldNames = {
   12: 'inherits_if_new',
   14: 'member_settings',
   20: 'start_revision',
+  21: 'awaits_floor',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -273,6 +288,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
   let inheritsIfNew: boolean = false
   const memberSettings: MemberSettings[] = earlier === undefined ? [] : (earlier.memberSettings as MemberSettings[])
   let startRevision: number = 0
+  let awaitsFloor: boolean = false
   if (earlier !== undefined) {
     id = earlier.id
     kind = earlier.kind
@@ -285,6 +301,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     isFoundedEmpty = earlier.isFoundedEmpty
     inheritsIfNew = earlier.inheritsIfNew
     startRevision = earlier.startRevision
+    awaitsFloor = earlier.awaitsFloor
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -340,6 +357,9 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
       case 160:
         startRevision = r.int64Number()
         break
+      case 168:
+        awaitsFloor = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.origin.Origin', fieldsOfOrigin)
     }
@@ -359,6 +379,7 @@ export function readOrigin(r: Reader, earlier?: Origin): Origin {
     inheritsIfNew,
     memberSettings,
     startRevision,
+    awaitsFloor,
   }
 }
 
@@ -378,6 +399,7 @@ export function createOrigin(init?: OriginInit): Origin {
     inheritsIfNew: init?.inheritsIfNew ?? false,
     memberSettings: init?.memberSettings?.map((item) => createMemberSettings(item)) ?? [],
     startRevision: init?.startRevision ?? 0,
+    awaitsFloor: init?.awaitsFloor ?? false,
   }
 }
 
@@ -400,6 +422,7 @@ export function toJsonOrigin(m: OriginInit, lists: ListsToJson = eagerLists): Js
   if (m.memberSettings !== undefined && m.memberSettings.length > 0)
     json['member_settings'] = lists(m.memberSettings, (item) => toJsonMemberSettings(item, lists))
   if (m.startRevision !== undefined && m.startRevision !== 0) json['start_revision'] = String(m.startRevision)
+  if (m.awaitsFloor !== undefined && m.awaitsFloor) json['awaits_floor'] = m.awaitsFloor
   return json
 }
 
@@ -438,6 +461,7 @@ export function fromJsonOrigin(json: unknown, depth = 0): Origin {
       pick(from, 'start_revision', 'startRevision'),
       'keelson.origin.Origin.start_revision',
     ),
+    awaitsFloor: fromBool(pick(from, 'awaits_floor', 'awaitsFloor'), 'keelson.origin.Origin.awaits_floor'),
   }
 }
 

@@ -57,12 +57,11 @@ export function awaitsInitialAuth({ config, host }: Pick<InitialAuthOptions, 'co
   const member = host.running
   if (member === undefined) return true
   // A restore under the controller raises the revision, and marks it as compacted.
-  const { compactRevision } = member.machine.store
+  const { compactRevision, rowBytes } = member.machine.store
   const restoredRevision = config.managed && compactRevision >= defaultRevisionBump ? compactRevision : firstRevision
-  // A store that has never held a key remains new after a skip of revisions.
-  const { sourceRevision, startRevision } = member.machine.membership.origin
-  const initialRevision = Math.max(restoredRevision, sourceRevision === firstRevision ? startRevision : 0)
-  return !member.auth.enabled && member.acceptsWrites && member.revision <= initialRevision
+  // A store that has never held a key remains new after a skip of revisions. Any other store keeps the rows of its latest write.
+  const isUnwrittenCopy = member.machine.membership.origin.sourceRevision === firstRevision && rowBytes === 0
+  return !member.auth.enabled && member.acceptsWrites && (member.revision <= restoredRevision || isUnwrittenCopy)
 }
 
 /** Resolves when the member may serve clients, or when `signal` aborts. Call it once the member has caught up. */

@@ -10,7 +10,7 @@ import type { Files } from '../../platform/io/files.ts'
 import { realFiles } from '../../platform/io/real-files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { bootstrapMembers } from '../../state/cluster/membership.ts'
-import { hasSource, standaloneState } from '../../state/cluster/replica-state.ts'
+import { hasEverFollowed, hasSource } from '../../state/cluster/replica-state.ts'
 import type { Config } from '../config/config.ts'
 import { checkSingleInitialMember } from '../config/follow.ts'
 import { memberDirectory, memberNames } from '../member/data-files.ts'
@@ -92,7 +92,7 @@ export function checkFollowFlag(
   const { membership, appliedIndex } = member.machine
   // A member that has just joined has no state yet.
   if (follow === undefined || appliedIndex === 0) return
-  if (membership.replica === standaloneState) {
+  if (!hasEverFollowed(membership.replica)) {
     // A member that joined could not know at its first start that the cluster is not a replica. It may be a voter by
     // now, so only warn: failing on every restart would cost the cluster its redundancy.
     if (joinUrls.length > 0 && !managed) {

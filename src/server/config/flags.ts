@@ -128,7 +128,7 @@ export const flags = {
   'initial-cluster-state': clustering(choice(['new', 'existing']), 'new', 'Whether this member bootstraps a new cluster or joins an existing one.'),
   'strict-reconfig-check': clustering(bool, true, 'Reject membership changes that would cause a loss of quorum. With --membership=managed, the quorum guard decides instead, even if this flag is false.'),
   'pre-vote': clustering(bool, true, 'Run a pre-vote before increasing the term, so that a partitioned member does not disrupt the cluster.'),
-  'force-new-cluster': clustering(bool, false, 'Restart as a single-member cluster from the existing data. For disaster recovery. If other voters may have had newer writes, saves the history to a file and skips one billion revisions.'),
+  'force-new-cluster': clustering(bool, false, 'Restart as a single-member cluster from the existing data. For disaster recovery. If other voters may have had newer writes, saves the history to a file and skips at least one billion revisions.'),
   'max-learners': clustering(int, 1, 'Maximum number of learners in the cluster.'),
   'discovery-srv': clustering(text, '', 'Domain whose SRV records name the members of a new cluster.'),
   'discovery-srv-name': clustering(text, '', 'Suffix of the SRV service name.'),

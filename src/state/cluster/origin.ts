@@ -128,6 +128,7 @@ export function mergeOrigin(
     isFoundedEmpty: isKind(later, 'empty') && isFoundedEmpty,
     inheritsIfNew: establishes('inheritsIfNew') || isKnown('inheritsIfNew'),
     memberSettings: mergeSettings(own, announcement, index),
+    awaitsFloor: false,
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
 
-/** The state of a cluster that has never followed or fed another. It is not stored. */
+/** The state of a cluster that has never followed or fed another, and has skipped no revisions through its log. It is not stored. */
 export const standaloneState: ReplicaState = ReplicaState.create({})
 
 /** The TTL to assume if a copied key has a lease, but the source deleted that lease before its TTL was read. */
@@ -23,6 +23,11 @@ export function isCopying({ phase }: ReplicaState): boolean {
 /** True if the source, not this cluster, holds the current keys and leases. */
 export function hasSource(state: ReplicaState): boolean {
   return isCopying(state) || state.phase === ReplicaPhase.DIVERGED
+}
+
+/** True if the cluster follows a source, or has done so. Every replica gets a fence ID when it begins to follow. */
+export function hasEverFollowed(state: ReplicaState): boolean {
+  return hasSource(state) || state.fenceId !== 0n
 }
 
 /** True if the cluster sends its revisions to a target. */

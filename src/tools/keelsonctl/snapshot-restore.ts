@@ -14,9 +14,10 @@ import { etcdDatabasePath, walDirectory } from '../../server/member/data-files.t
 import { listVoterSettings, wasIfNewActive } from '../../state/cluster/fit-settings.ts'
 import { adoptedOrigin } from '../../state/cluster/origin.ts'
 import type { EtcdDatabase } from '../../state/etcd-database/database.ts'
-import { defaultRevisionBump } from '../../state/mvcc/types/revision-bump.ts'
+import { countRecoverySkip } from '../../state/mvcc/types/revision-bump.ts'
 import { singleArgument } from './shared/arguments.ts'
 import { command } from './shared/command.ts'
+import { relistAdvice } from './shared/relist-advice.ts'
 import type { Session } from './shared/session.ts'
 import { directoryHelp, openSource, sourceFlags } from './shared/snapshot-source.ts'
 
@@ -45,9 +46,10 @@ Keys and their revisions, leases, users, roles and alarms come from the snapshot
 For a multi-member cluster, run the command once per member with the same file, --initial-cluster and token, and start each
 member with its --name and --data-dir. The file's SHA-256 is verified first, and the directory is created atomically.
 
-The new cluster skips one billion revisions and marks them as compacted, so that clients never see a revision twice and watchers
-list their keys again. The older history stays in the snapshot, where 'revert --from-snapshot' reads it. A snapshot that was
-saved for the target of a feed skips nothing.
+The new cluster skips revisions and marks them as compacted, so that clients never see a revision twice and watchers list their
+keys again. It skips at least one billion, and starts above a floor that grows with the clock, and so above any earlier recovery.
+The older history stays in the snapshot, where 'revert --from-snapshot' reads it. A snapshot that was saved for the target of a
+feed skips nothing.
 
 ${directoryHelp}
 
@@ -67,7 +69,7 @@ ${storeHelp}`,
       ...integer(
         'Number of revisions to skip, so that clients never see one twice. 0 keeps the revision and the history',
       ),
-      shownFallback: String(defaultRevisionBump),
+      shownFallback: 'chosen by the clock',
     },
     'mark-compacted': bool(
       'Compact at the new revision, so that watchers list again ' + '(use it together with --bump-revision)',
@@ -143,7 +145,7 @@ ${storeHelp}`,
         skipped_revisions: skippedRevisions,
         rows,
       })
-      if (!isExplicit) session.printStderr(describeDefaultSkip(skippedRevisions))
+      if (!isExplicit) session.printStderr(describeDefaultSkip(skippedRevisions, revision))
       if (skippedRevisions === 0 && historyNote !== undefined) session.printStderr(historyNote)
     } catch (cause) {
       if (!(cause instanceof Error) || cause instanceof Failure) throw cause
@@ -154,14 +156,13 @@ ${storeHelp}`,
   },
 })
 
-/** A snapshot cannot know what has happened since it was saved, so the note says when the default is too low. */
-function describeDefaultSkip(skipped: number): string {
-  const remedy = `restore every member with --bump-revision ${skipped + defaultRevisionBump} --mark-compacted`
-  if (skipped === 0)
-    return `Note: skipped no revisions, because this snapshot was saved for the target of a feed. To recover a cluster from it instead, ${remedy}`
+function describeDefaultSkip(skipped: number, revision: number): string {
+  if (skipped > 0) {
+    return `Note: skipped ${skipped} revisions. At its first start, the cluster also skips those of any earlier recovery. ${relistAdvice}`
+  }
   return (
-    `Note: skipped ${skipped} revisions, so watchers must list their keys again. If another recovery has served clients since this ` +
-    `snapshot was saved, they may have seen these revisions: ${remedy}, and add ${defaultRevisionBump} for each further recovery`
+    'Note: skipped no revisions, because this snapshot was saved for the target of a feed. To recover a cluster from it ' +
+    `instead, restore every member with --bump-revision ${countRecoverySkip(revision, Date.now())} --mark-compacted`
   )
 }
 

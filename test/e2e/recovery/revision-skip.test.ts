@@ -15,6 +15,7 @@ import { type ClusterMember, startCluster, TestCluster } from '../../support/clu
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
 import { restoreFlags } from '../../support/restore.ts'
 import { runCommand } from '../../support/run-command.ts'
@@ -69,8 +70,9 @@ test('a survivor that lacks the last write skips revisions, and keeps its histor
   await archiver.catchUp()
   await replicaCalls(atStandby).waitFor('the standby has the write', ({ revision }) => revision === seen)
   await Promise.all(cluster.running.map((member) => member.kill()))
+  const sinceMs = Date.now()
   const { lines } = await survivor.start(force)
-  assert.equal(await readRevision(survivor), 4 + billion)
+  assertRecoveredAt(await readRevision(survivor), { from: 4, sinceMs })
 
   await t.test('a stale compare-and-swap fails, and a resumed watch must list again', async () => {
     await survivor.client.put('/app/balance', '20')
@@ -161,23 +163,51 @@ test('a plain restore skips revisions', async (t) => {
       ctl('snapshot', 'restore', file, ...restoreFlags(cluster, member), ...flags)
     const [output] = await Promise.all([
       restore(a),
-      restore(b, `--bump-revision=${billion}`, '--mark-compacted'),
+      restore(b),
       restore(odd, `--bump-revision=${billion - 1}`, '--mark-compacted'),
     ])
-    assert.match(output, /revision 1000000002,.*another recovery.*--bump-revision 2000000000 --mark-compacted/s)
+    assert.match(output, /revision 1000000002,.*any earlier recovery.*Restart the clients.*gRPC resolver/s)
     const isRejection = ({ msg }: { msg: string }): boolean => msg.includes('skipped another number')
     const [starting, refused] = [a.start(), odd.spawn()]
     await Promise.all([a.running.waitForLine(isRejection), refused.waitForLine(isRejection)])
+    const sinceMs = Date.now()
     await Promise.all([starting, b.start()])
+    assertRecoveredAt(await readRevision(b), { from: 2, sinceMs })
     assert.equal((await odd.ended()).code, 3)
     await assertLostRevisionIsCompacted(a, 'key', seen)
 
     odd.spawn()
     assert.equal((await odd.ended()).code, 3, 'also once the others have written')
     await rm(odd.dataDir, { recursive: true })
-    await restore(odd)
+    await restore(odd, `--bump-revision=${billion}`, '--mark-compacted')
     await odd.start()
     await cluster.assertConsistent()
+  })
+
+  await t.test('past those of an earlier restore, once, and only without --bump-revision', async () => {
+    await using cluster = await TestCluster.create({ members: 1 })
+    const member = cluster.member(0)
+    const recover = async (restoreArgs: string[], startArgs: string[] = []): Promise<void> => {
+      await rm(member.dataDir, { recursive: true, force: true })
+      await ctl('snapshot', 'restore', file, ...restoreFlags(cluster, member), ...restoreArgs)
+      await member.start(startArgs)
+    }
+    await recover([])
+    const seenAfterFirst = (await member.client.put('key', 'first')).header?.revision ?? assert.fail()
+    await member.kill()
+    await member.start()
+    assert.equal(await readRevision(member), seenAfterFirst)
+    await member.stop()
+    const following = member.spawn([`--follow=${old.endpoint}`])
+    await member.ended()
+    assert.match(following.transcript(), /belongs to a cluster that is not a replica/)
+
+    await recover([], force)
+    await assertLostRevisionIsCompacted(member, 'key', seenAfterFirst)
+    await member.stop()
+
+    await recover([`--bump-revision=${billion}`, '--mark-compacted'])
+    assert.equal(await readRevision(member), 2 + billion)
   })
 
   await t.test("except with the image's etcdutl, unless it is asked to", async () => {

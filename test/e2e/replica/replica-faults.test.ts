@@ -13,6 +13,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
+import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 
 const skip = etcdMissing()
@@ -102,11 +103,13 @@ test('two overlapping promotions without the source skip revisions once', { skip
   const calls = replicaCalls(client)
   const { revision } = (await client.kv.put('k', 'v')).header
   await etcd.kill()
+  const sinceMs = Date.now()
   // Each command dials the source for two seconds, so the second one is still dialing when the first one commits.
   const second = pause(1_000).then(() => calls.promote({ sourceLost: true }))
   await Promise.allSettled([calls.promote({ sourceLost: true }), second])
   const status = await calls.status()
-  assert.deepEqual([status.promotedRevision, status.revision], [revision, revision + 1e9])
+  assert.equal(status.promotedRevision, revision)
+  assertRecoveredAt(status.revision, { from: revision, sinceMs })
 })
 
 test('a feed does not end the guard of a lost source that was never fenced', { skip }, async () => {

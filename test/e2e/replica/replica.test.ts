@@ -16,6 +16,7 @@ import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
+import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -226,14 +227,16 @@ test('a standby is promoted after its source is lost, and fences it when it retu
   assert.equal((await fetch(`http://${replica.member(0).endpoint}/readyz`)).status, 200)
   assert.equal((await client.kv.get('kept', { serializable: true })).kvs.length, 1)
 
+  const sinceMs = Date.now()
   const status = await calls.promote({ sourceLost: true })
-  assert.deepEqual([status.promotedRevision, status.revision], [revision, revision + 1e9])
+  assert.equal(status.promotedRevision, revision)
+  assertRecoveredAt(status.revision, { from: revision, sinceMs })
   assert.ok(status.contactTimeMs > 0)
   await assert.rejects(client.kv.get('kept', { revision }), { reason: 'Compacted' })
   await client.put('new', 'v')
   await replica.member(0).kill()
   await replica.member(0).start()
-  assert.equal((await eventually('a read', () => client.kv.get('kept'))).header.revision, revision + 1e9 + 1)
+  assert.equal((await eventually('a read', () => client.kv.get('kept'))).header.revision, status.revision + 1)
   assert.equal((await client.leases.timeToLive(id)).grantedTtlSeconds, 600)
 
   await assert.rejects(

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
+import { defaultRevisionBump } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { eventually } from '../../support/eventually.ts'
 import { at } from '../../support/kubernetes/chart.ts'
 import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
@@ -42,10 +43,15 @@ async function confirmed(...words: readonly string[]): Promise<string[]> {
   return ['restore', ...words, flag]
 }
 
+let lastRead = { revision: 0, skips: 0 }
+
 /** Reads with the client from before the restore, which has to reconnect and log in again. */
-async function readOrder(): Promise<{ value: string | undefined; billions: number }> {
+async function readOrder(): Promise<{ value: string | undefined; skips: number }> {
   const { header, kvs } = await eventually('the application reads', () => shop.kv.get('/shop/order'))
-  return { value: kvs[0]?.value.toString(), billions: Math.floor(header.revision / 1e9) }
+  assert.ok(header.revision >= lastRead.revision, 'the revision never falls')
+  const hasSkipped = header.revision - lastRead.revision > defaultRevisionBump / 2
+  lastRead = { revision: header.revision, skips: lastRead.skips + Number(hasSkipped) }
+  return { value: kvs[0]?.value.toString(), skips: lastRead.skips }
 }
 
 async function listVolume(ordinal: number): Promise<string[]> {
@@ -88,9 +94,9 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
   const preview = await succeed('restore', snapshot, identity, '--dry-run')
   assert.match(preview, RegExp(`^Replaces: default/keelson, at revision ${header.revision + 1}$`, 'm'))
   const command = ['restore', snapshot, identity, /--confirm=\w+/.exec(preview)?.[0] ?? assert.fail(preview)]
-  assert.deepEqual(await readOrder(), { value: 'later', billions: 0 })
+  assert.deepEqual(await readOrder(), { value: 'later', skips: 0 })
   await succeed(...command)
-  assert.deepEqual(await readOrder(), { value: 'saved', billions: 1 })
+  assert.deepEqual(await readOrder(), { value: 'saved', skips: 1 })
   await assert.rejects(shop.kv.get('/shop/order', { revision: header.revision + 1 }), /compacted/)
   for (const ordinal of [0, 1, 2]) {
     const names = (await listVolume(ordinal)).join()
@@ -101,7 +107,7 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
 
   await shop.put('/shop/order', 'after the restore')
   assert.match(await succeed(...command), /^Nothing was changed(?!.*\nRestored)/s)
-  assert.deepEqual(await readOrder(), { value: 'after the restore', billions: 1 })
+  assert.deepEqual(await readOrder(), { value: 'after the restore', skips: 1 })
 })
 
 definePluginTests(release, 'keelson-root', skip)
@@ -116,7 +122,7 @@ test('a missing or damaged backup, a wrong key and a wrong code change nothing',
   await rejectRestore(/none of the given identities/, snapshot, '--identity=wrong.key')
   await rejectRestore(/has no archive/, '--to-time=20m ago')
   await rejectRestore(/for another backup or cluster/, 'my backup.db', '--confirm=0')
-  assert.deepEqual(await readOrder(), { value: 'after the restore', billions: 1 })
+  assert.deepEqual(await readOrder(), { value: 'after the restore', skips: 1 })
 })
 
 test('the kept data is restored although the command, the controller and a pod are killed', {
@@ -130,7 +136,7 @@ test('the kept data is restored although the command, the controller and a pod a
   await release.plane.kubectl('delete', 'pods', '--grace-period=1', '--selector=app.kubernetes.io/component=controller')
   await release.plane.kubectl('delete', 'pod', 'keelson-0', '--grace-period=1')
   await succeed(...command)
-  assert.deepEqual(await readOrder(), { value: 'later', billions: 2 })
+  assert.deepEqual(await readOrder(), { value: 'later', skips: 2 })
 })
 
 test('a local file is restored without a quorum, and the old majority does not serve when it returns', {
@@ -140,7 +146,7 @@ test('a local file is restored without a quorum, and the old majority does not s
   await plane.kubectl('cordon', '--selector=kubernetes.io/hostname')
   await plane.kubectl('delete', 'pods', 'keelson-0', 'keelson-1', '--grace-period=1')
   await succeed(...(await confirmed(join(home, 'my backup.db'))))
-  assert.deepEqual(await readOrder(), { value: 'after the restore', billions: 3 })
+  assert.deepEqual(await readOrder(), { value: 'after the restore', skips: 3 })
 
   await plane.kubectl('annotate', 'statefulset', 'keelson', 'keelson/paused=true')
   await plane.kubectl('uncordon', '--selector=kubernetes.io/hostname')

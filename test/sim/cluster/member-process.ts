@@ -193,6 +193,7 @@ export class MemberProcess extends Process {
       logger,
       access: { tokens, passwords: this.#passwords(), clientCertAuth: true },
       onApplied: () => {
+        this.#world.noteFloor(this.#machine)
         this.#world.replicas.onApplied(this.#machine)
         this.#machine.repairs.checkClientView()
         checkWriteBehind(this.#world, this.#machine)

@@ -57,7 +57,8 @@ export class World {
   readonly replicas: ReplicaChecker
   /** The highest revision returned by a write or a linearizable read. */
   revision: number
-  readonly firstRevision: number
+  /** In a restored cluster, it rises once, when the first leader skips to the floor. */
+  firstRevision: number
   /** The backup that this cluster was restored from. */
   readonly origin: Origin | undefined
   readonly site: Site | undefined
@@ -72,6 +73,7 @@ export class World {
   /** Largest total size of the entries and slots in one peer message. */
   largestMessageBytes = 0
   readonly #random: Random
+  #awaitsFloor: boolean
 
   constructor(
     { seed, profile }: Omit<Plan, 'faults'>,
@@ -85,6 +87,7 @@ export class World {
     this.generation = origin === undefined ? 0 : origin.world.generation + 1
     this.firstRevision = origin === undefined ? 1 : origin.revision + defaultRevisionBump
     this.revision = this.firstRevision
+    this.#awaitsFloor = origin !== undefined
     this.#random = new Random(seed)
     this.scheduler = neighbor?.scheduler ?? new Scheduler()
     this.runLog = neighbor?.runLog ?? new RunLog(this.scheduler, verbose)
@@ -113,6 +116,19 @@ export class World {
   get newestMember(): Member | undefined {
     const members = this.machines.flatMap(({ member }) => member ?? [])
     return members.sort((a, b) => b.machine.appliedIndex - a.machine.appliedIndex)[0]
+  }
+
+  /** Follows a restored cluster's skip to the floor. Call it after each command that a member has executed. */
+  noteFloor({ name, member }: Machine): void {
+    if (!this.#awaitsFloor || member === undefined) return
+    const { store, membership } = member.machine
+    if (membership.origin.id !== '')
+      this.runLog.fail('no revision is reused', `${name} has applied a publication before the skip to the floor`)
+    if (store.revision === this.firstRevision) return
+    this.#awaitsFloor = false
+    this.replicas.skippedTo.set(store.revision, membership.origin.sourceRevision)
+    this.firstRevision = store.revision
+    this.revision = store.revision
   }
 
   /** Based on what the running members know. */

@@ -26,7 +26,7 @@ import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { deriveOrigin, isKind, unbounded } from '../../../state/cluster/origin.ts'
 import { hasSource } from '../../../state/cluster/replica-state.ts'
-import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
+import { countRecoverySkip } from '../../../state/mvcc/types/revision-bump.ts'
 import { type OpenedWal, Wal } from '../../../storage/wal/wal.ts'
 import { memberNames, stateDirectories } from '../data-files.ts'
 import { decodeIdentity, loadRaftLog, type OpenedLog } from '../directory/bootstrap.ts'
@@ -94,7 +94,7 @@ async function forceNewCluster(
   memberId: bigint,
   mode: ForceNewClusterMode,
 ): Promise<void> {
-  const { config, logger } = options
+  const { config, clock, logger } = options
   const { hardState } = log
   const voted = votedEntries(log)
   // Append to the WAL first, because startup rejects a state that is ahead of it.
@@ -107,8 +107,9 @@ async function forceNewCluster(
   const confState = { ...emptyConfState, voters: [memberId] }
   const { membership, store } = machine
   const { revision } = store
-  const skipped = mode === 'byController' || mayHaveLostRevisions(membership, memberId) ? defaultRevisionBump : 0
-  const historyPath = mode === 'byOperator' && skipped > 0 ? await keepHistory(options, machine) : undefined
+  const skips = mode === 'byController' || mayHaveLostRevisions(membership, memberId)
+  const historyPath = mode === 'byOperator' && skips ? await keepHistory(options, machine) : undefined
+  const skipped = skips ? countRecoverySkip(revision, clock.wallMs()) : 0
   membership.setOrigin(deriveForcedOrigin(machine, { mode, skipped, compactToFit: config.compactToFit }))
   if (skipped > 0) store.applySkip(skipped)
   const removed = machine.removeOtherMembers(memberId, confState, config.advertisePeerUrls)
@@ -155,7 +156,9 @@ function deriveForcedOrigin(
   const id = origin.id || hexId(membership.clusterId)
   const stopped = { id, revision: revision + skipped - 1, timeMs: unbounded }
   const predecessors = mode === 'byController' ? [stopped] : []
-  return deriveOrigin('forced', { origin, fallbackId: id, compactToFit, revision, predecessors }, skipped)
+  const forced = deriveOrigin('forced', { origin, fallbackId: id, compactToFit, revision, predecessors }, skipped)
+  // The only voter of a restored cluster may be forced at its first start, and its revision is then still below the floor.
+  return { ...forced, awaitsFloor: origin.awaitsFloor && skipped === 0 }
 }
 
 /** Returns the fast path slots that continue the log. This member's fast votes may have committed them. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
+import { assertRecoveredAt } from '../../../../test/support/recovery-revision.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { realClock } from '../../../platform/io/clock.ts'
 import { unbounded } from '../../../state/cluster/origin.ts'
-import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
 import type { StartConfig } from './prepare-start.ts'
 
 function elsewhere(member: TestHost) {
@@ -33,9 +33,9 @@ test('a forgotten --force-new-cluster removes no member, until its file is delet
   assert.deepEqual([await restart(a, false), await restart(a, true)], [2, 1])
   for (const name of ['d', 'e']) {
     await add(name)
-    const before = a.host.revision
+    const recovery = { from: a.host.revision, sinceMs: Date.now() }
     assert.equal(await restart(a, 'byController'), 1)
-    assert.equal(a.host.revision, before + defaultRevisionBump)
+    assertRecoveredAt(a.host.revision, recovery)
     assert.equal(a.host.member.machine.membership.origin.predecessors[0]?.timeMs, unbounded)
   }
 })

@@ -225,7 +225,8 @@ async function fillFromBackup(
     imported,
   )
   const kind = replica === undefined ? 'restored' : 'replica'
-  return { counts, origin: deriveOrigin(kind, await state.provenance(), bumpRevision) }
+  const origin = deriveOrigin(kind, await state.provenance(), bumpRevision)
+  return { counts, origin: { ...origin, awaitsFloor: bumpRevision > 0 } }
 }
 
 /**

@@ -43,13 +43,14 @@ export interface RestoreOptions extends RestoreDirectories {
   readonly token: string
   /**
    * The amount added to the backup's revision. Everything up to the new revision counts as compacted, so no revision
-   * that a client has seen since the backup is reused. 0 continues from the backup's revision. Defaults to `chooseSkip`.
+   * that a client has seen since the backup is reused. 0 continues from the backup's revision. Defaults to `chooseSkip`,
+   * after which the cluster's first leader skips further: see `restore-floor.ts`.
    */
   readonly bumpRevision?: number | undefined
 }
 
 export interface RestoreResult extends MemberIdentity {
-  /** The new cluster's revision. */
+  /** The revision of the data directory. */
   readonly revision: number
   readonly skippedRevisions: number
   readonly rows: number
@@ -92,6 +93,7 @@ async function makeAndLock(files: Files, directory: string): Promise<DirectoryLo
 async function build(options: RestoreOptions, state: BackupState, stagingPath: string): Promise<RestoreResult> {
   const { files, clock, walDir, storageEngine, name, initialCluster, token } = options
   const { bumpRevision = state.isForFeedTarget === true ? 0 : await chooseSkip(state) } = options
+  const awaitsFloor = options.bumpRevision === undefined && bumpRevision > 0
   const { memberId, clusterId, revision, rows } = await initializeMember({
     directory: stagingPath,
     wal: { files, clock, directory: walDirectory(stagingPath, walDir) },
@@ -99,7 +101,7 @@ async function build(options: RestoreOptions, state: BackupState, stagingPath: s
     fill: async (engine) => {
       const counts = new RowCounter()
       const imported = await importBackup(state, { engine, counts, bumpRevision })
-      const origin = deriveOrigin('restored', await state.provenance(), bumpRevision)
+      const origin = { ...deriveOrigin('restored', await state.provenance(), bumpRevision), awaitsFloor }
       return { ...imported, ...(await bootstrapEngine({ engine, name, initialCluster, token, counts, origin })) }
     },
   })

@@ -1,7 +1,7 @@
 import { ReplicaPhase } from '../../../generated/keelson/replica.ts'
 import { isAccessDenied, NotSent } from '../../../operations/follower/errors.ts'
 import { hasSource } from '../../../state/cluster/replica-state.ts'
-import { defaultRevisionBump } from '../../../state/mvcc/types/revision-bump.ts'
+import { countRecoverySkip } from '../../../state/mvcc/types/revision-bump.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LeaderContext } from '../leader-context.ts'
 import { nextFenceId } from './fence.ts'
@@ -42,5 +42,5 @@ export async function promoteWithoutSource(
     contactTimeMs,
     isSourceLost: true,
   }
-  await local.changeState(state, change, defaultRevisionBump)
+  await local.changeState(state, change, countRecoverySkip(local.revision, local.clock.wallMs()))
 }

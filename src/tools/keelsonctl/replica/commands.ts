@@ -66,7 +66,7 @@ Move all clients first. After the promotion, a Keelson source also rejects linea
 renewals. etcd rejects only writes, and still serves outdated reads and renews leases.
 
 --source-lost promotes without a fence after a disaster, and is rejected while the source has a quorum. Writes that
-were not copied are lost. The revision rises by one billion, so watchers relist.
+were not copied are lost. The revision rises by at least one billion, so watchers relist.
 
 The command warns if automatic compaction is off, or if the source has accepted requests above this cluster's limits.
 

@@ -1,4 +1,5 @@
 /** The output of the `replica` commands, as lines of text and as JSON. */
+
 import { hexId } from '../../../base/bytes.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { type HashComparison, ReplicaPhase, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
@@ -12,6 +13,7 @@ import {
   isRemoteReachable,
 } from '../../../state/cluster/replica-status.ts'
 import { type Json, omitZeroValues } from '../shared/json.ts'
+import { relistAdvice } from '../shared/relist-advice.ts'
 
 const roleTitles = { source: 'Source', target: 'Target', 'former source': 'Former source' } as const
 const severityTitles = { note: 'Note', warning: 'WARNING', critical: 'CRITICAL' } as const
@@ -81,7 +83,7 @@ export function describePromotion(status: ReplicaStatus, { sourceLost }: { reado
   return [
     `Promoted without the source. This cluster is the primary, at revision ${revision}.`,
     `The last revision copied is ${promotedRevision}. The copy was last complete at ${copiedTimeMs > 0 ? formatTime(copiedTimeMs) : 'an unknown time'}.`,
-    'Later writes to the source are lost. Watchers must relist.',
+    `Later writes to the source are lost. ${relistAdvice}.`,
     'Move all clients here. If the source returns, it accepts writes until this cluster reaches it and fences it.',
     'Once it is fenced, stop it and run: keelsonctl replica forget (with --force if it can never start again)',
     ...warnings,

@@ -1,10 +1,12 @@
 /** Implements `restore`. Until the request is written, the only change is a copy of the backup on one volume. */
+
 import { randomBytes } from 'node:crypto'
 import { assert } from '../../../base/assert.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { BootstrapRecord, RestoreRequest } from '../../../kubernetes/controller/model/observed.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
+import { relistAdvice } from '../shared/relist-advice.ts'
 import { checkMembers, chooseRevision, chooseVolume, confirmationCode, describeRestore } from './checks.ts'
 import { chooseAction, type LatestRestore } from './choice.ts'
 import { beforeAnyChange, type ConfirmationFlags, confirm } from './confirmation.ts'
@@ -58,7 +60,7 @@ async function finish(site: Site, { id, backup, minRevision }: RestoreRequest): 
   await followRestore(site, id)
   await site.session.printResult(
     { changed: true, backup, min_revision: minRevision },
-    `Restored ${backup}. Revisions continue from ${minRevision}.\n` +
+    `Restored ${backup}. Revisions continue above ${minRevision}. ${relistAdvice}.\n` +
       `To go back, restore the kept data that '${site.plugin} backups' lists. To remove it, run '${site.plugin} cleanup --keep-backups'.\n`,
   )
 }

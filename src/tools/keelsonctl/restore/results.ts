@@ -75,6 +75,8 @@ const origin = object({
   memberSettings: list(memberSettings),
   // Releases up to 0.8 leave it out.
   startRevision: (value: unknown, path: string): number => optional(count)(value, path) ?? 0,
+  // Only a record without an ID has this mark, and no backup carries such a record.
+  awaitsFloor: (): boolean => false,
 })
 
 /** The origin of the running cluster, and the readable backups in one target. */

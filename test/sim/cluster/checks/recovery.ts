@@ -109,8 +109,8 @@ export async function checkRestored(world: World): Promise<void> {
   const { origin } = world
   if (origin === undefined) return
   const client = new Client(world, 'restorer')
-  const revision = world.firstRevision
   await client.repeat(async () => {
+    const revision = world.firstRevision
     origin.world.history.onListing(origin.revision, (await client.call(kv.range, { ...allKeys, revision })).kvs)
     world.runLog.count('restored keys compared')
     await client.pause(5_000)
