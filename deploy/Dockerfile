@@ -40,7 +40,7 @@ RUN node dist/cli/keelson.js --version \
  && chmod -R a+rX,go-w .
 
 FROM node:${NODE}-trixie-slim
-ARG VERSION=0.9.0
+ARG VERSION=0.10.0
 LABEL org.opencontainers.image.title="Keelson" \
       org.opencontainers.image.description="An etcd-v3-compatible key-value server" \
       org.opencontainers.image.version="${VERSION}" \

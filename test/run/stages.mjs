@@ -174,6 +174,7 @@ export const stages = {
     tests: ['test/e2e/upgrade/', 'test/sim/differential/'],
     tools: [
       'release',
+      'release 0.8.0',
       'release 0.7.0',
       'release 0.6.0',
       'release 0.5.0',

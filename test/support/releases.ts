@@ -15,6 +15,7 @@ export interface Release {
 
 /** Newest first. Two builds were released as 0.1.0, and that version selects the later one. */
 export const releases = [
+  { version: '0.9.0', commit: 'ebf64ec16d57677959bd613a2bd8a1851cefce86' },
   { version: '0.8.0', commit: '9548fd3d6021f1021764e78299d317616ccc8bda' },
   { version: '0.7.0', commit: 'a00a91d83bc6639211696f75c6d7952b705e66b5' },
   { version: '0.6.0', commit: '89dcb4cbcff18474f1d6fafda8567db1aeb83c05' },

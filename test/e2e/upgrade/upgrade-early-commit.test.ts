@@ -1,4 +1,4 @@
-/** Early commit among members of this build and of release 0.8, which knows only decisive offers and the leader's reads. */
+/** Early commit among members of this build and of the previous release. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { methods } from '../../support/client.ts'
@@ -6,10 +6,10 @@ import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { countCommits } from '../../support/fast-path.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { builtRelease, missingRelease, previousRelease } from '../../support/releases.ts'
 import { transferLeadershipTo } from '../../support/workloads/membership.ts'
 
-const version = '0.8.0'
+const { version } = previousRelease
 const program = builtRelease(version)
 const fastPathFlags = ['--enable-fast-path', '--fast-path-min-round-trip=0s']
 

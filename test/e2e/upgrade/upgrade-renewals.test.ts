@@ -1,11 +1,11 @@
-/** With authentication, a follower asks the leader to judge its renewals. A leader of release 0.8 does not know that call. */
+/** With authentication, a follower asks the leader to judge its renewals. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { startCluster } from '../../support/cluster.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { builtRelease, missingRelease, previousRelease } from '../../support/releases.ts'
 
-const version = '0.8.0'
+const { version } = previousRelease
 const credentials = { user: 'root', password: 'pw' }
 const program = builtRelease(version)
 

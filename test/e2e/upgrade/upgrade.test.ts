@@ -120,7 +120,7 @@ test('a cluster is rolled forward, and back after kills, under writes, and each 
       assert.equal(await installedFormat(member), 'files')
       const started = await member.running.waitForLine((line) => 'keelson-version' in line)
       assert.equal(started['keelson-version'], versionOf(member))
-      // A leader of each release meets followers of the other. The previous one lowers the protocol level.
+      // A leader of each release meets followers of the other.
       if (program === undefined && i === 0)
         for (const leader of [member, sender, member]) await downgradeAndCancel(cluster, leader)
     }

@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -61,11 +61,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -91,11 +91,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -113,11 +113,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -134,11 +134,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -150,11 +150,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -166,11 +166,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -211,11 +211,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -233,11 +233,11 @@ metadata:
   name: keelson-archive
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: archive
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -254,11 +254,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -276,11 +276,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -308,11 +308,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -331,11 +331,11 @@ metadata:
   name: keelson-archive
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: archive
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     keelson/backup-target: '{"location":"s3://backups/keelson/keelson-archive","storeFlags":["--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]}'
@@ -369,7 +369,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: archive
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           command: ["keelsonctl","archive","run","--to=s3://backups/keelson/keelson-archive","--every=10s","--keep=3","--listen-metrics=:2381","--base-every=24h","--verify-every=24h","--recipient=age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p","--take-over=cdf818194e3a8c32","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
           terminationMessagePolicy: FallbackToLogsOnError
@@ -420,11 +420,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -462,7 +462,7 @@ spec:
               app.kubernetes.io/component: controller
       containers:
         - name: controller
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           command: ["keelson-controller"]
           args:
@@ -527,11 +527,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -603,7 +603,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: keelson
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           # The controller reports why a member fails to start, from the end of its log.
           terminationMessagePolicy: FallbackToLogsOnError
@@ -710,11 +710,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
@@ -741,11 +741,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
@@ -771,11 +771,11 @@ metadata:
   name: keelson-archive
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: archive
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   namespaceSelector:
@@ -801,11 +801,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -825,7 +825,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: cluster
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/cluster.mjs"]
       env:
@@ -868,11 +868,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -892,7 +892,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: smoke
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/smoke.mjs"]
       env:

@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -56,11 +56,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -86,11 +86,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -108,11 +108,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -129,11 +129,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -145,11 +145,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -161,11 +161,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -204,11 +204,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -226,11 +226,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -248,11 +248,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -280,11 +280,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -303,11 +303,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -345,7 +345,7 @@ spec:
               app.kubernetes.io/component: controller
       containers:
         - name: controller
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           command: ["keelson-controller"]
           args:
@@ -413,11 +413,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -491,7 +491,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: keelson
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           # The controller reports why a member fails to start, from the end of its log.
           terminationMessagePolicy: FallbackToLogsOnError
@@ -601,11 +601,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     keelson/backup-target: '{"location":"s3://backups/berlin/keelson/keelson-{time}.db","storeFlags":["--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]}'
@@ -623,11 +623,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.9.0
+            helm.sh/chart: keelson-0.10.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.9.0"
+            app.kubernetes.io/version: "0.10.0"
             app.kubernetes.io/managed-by: Helm
             keelson/backup-of: keelson
         spec:
@@ -645,7 +645,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: backup
-              image: keelson:0.9.0
+              image: keelson:0.10.0
               imagePullPolicy: IfNotPresent
               command: ["keelsonctl","snapshot","save","s3://backups/berlin/keelson/keelson-{time}.db","--keep=28","--s3-addressing-style=auto","--s3-endpoint=https://minio.example:9000"]
               terminationMessagePolicy: FallbackToLogsOnError
@@ -693,11 +693,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -717,7 +717,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: cluster
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/cluster.mjs"]
       env:
@@ -760,11 +760,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -784,7 +784,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: smoke
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/smoke.mjs"]
       env:

@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -56,11 +56,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -86,11 +86,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -108,11 +108,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -129,11 +129,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -145,11 +145,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -161,11 +161,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -205,11 +205,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -227,11 +227,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -249,11 +249,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -281,11 +281,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -304,11 +304,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -346,7 +346,7 @@ spec:
               app.kubernetes.io/component: controller
       containers:
         - name: controller
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           command: ["keelson-controller"]
           args:
@@ -404,11 +404,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -480,7 +480,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: keelson
-          image: keelson:0.9.0
+          image: keelson:0.10.0
           imagePullPolicy: IfNotPresent
           # The controller reports why a member fails to start, from the end of its log.
           terminationMessagePolicy: FallbackToLogsOnError
@@ -574,11 +574,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -598,7 +598,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: cluster
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/cluster.mjs"]
       env:
@@ -641,11 +641,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -665,7 +665,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: smoke
-      image: keelson:0.9.0
+      image: keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/smoke.mjs"]
       env:

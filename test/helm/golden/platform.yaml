@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -60,11 +60,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -93,11 +93,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -118,11 +118,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -142,11 +142,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -161,11 +161,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -183,8 +183,8 @@ metadata:
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: keelson
-    app.kubernetes.io/version: 0.9.0
-    helm.sh/chart: keelson-0.9.0
+    app.kubernetes.io/version: 0.10.0
+    helm.sh/chart: keelson-0.10.0
     team: storage
   name: keelson-extra
 stringData:
@@ -203,8 +203,8 @@ metadata:
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: keelson
-    app.kubernetes.io/version: 0.9.0
-    helm.sh/chart: keelson-0.9.0
+    app.kubernetes.io/version: 0.10.0
+    helm.sh/chart: keelson-0.10.0
     team: storage
   name: keelson-settings
 ---
@@ -216,11 +216,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -266,11 +266,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -291,11 +291,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -316,11 +316,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
     team: storage
@@ -350,11 +350,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
     team: storage
@@ -379,11 +379,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -427,7 +427,7 @@ spec:
               app.kubernetes.io/component: controller
       containers:
         - name: controller
-          image: mirror.example/keelson:0.9.0
+          image: mirror.example/keelson:0.10.0
           imagePullPolicy: IfNotPresent
           command: ["keelson-controller"]
           args:
@@ -493,11 +493,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -585,7 +585,7 @@ spec:
             name: tmp
       containers:
         - name: keelson
-          image: mirror.example/keelson:0.9.0
+          image: mirror.example/keelson:0.10.0
           imagePullPolicy: IfNotPresent
           # The controller reports why a member fails to start, from the end of its log.
           terminationMessagePolicy: FallbackToLogsOnError
@@ -699,11 +699,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -727,7 +727,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: cluster
-      image: mirror.example/keelson:0.9.0
+      image: mirror.example/keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/cluster.mjs"]
       env:
@@ -775,11 +775,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     team: storage
   annotations:
@@ -803,7 +803,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: smoke
-      image: mirror.example/keelson:0.9.0
+      image: mirror.example/keelson:0.10.0
       imagePullPolicy: IfNotPresent
       command: ["node","/scripts/smoke.mjs"]
       env:

@@ -7,11 +7,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -64,11 +64,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   podSelector:
@@ -97,11 +97,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -119,11 +119,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   maxUnavailable: 1
@@ -140,11 +140,11 @@ metadata:
   name: "keelson-controller"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -156,11 +156,11 @@ metadata:
   name: "keelson"
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 automountServiceAccountToken: false
 ---
@@ -171,11 +171,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -196,11 +196,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [apps]
@@ -253,11 +253,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -275,11 +275,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selector:
@@ -297,11 +297,11 @@ metadata:
   name: keelson-peers
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: peers
   annotations:
@@ -329,11 +329,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     keelson/service: clients
 spec:
@@ -352,11 +352,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   replicas: 2
@@ -465,11 +465,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     # The last replicaCount. With followLive, an upgrade that does not change it keeps the live count.
@@ -679,22 +679,22 @@ metadata:
   name: keelson-backup-bind-cba77d07
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   backoffLimit: 2
   template:
     metadata:
       labels:
-        helm.sh/chart: keelson-0.9.0
+        helm.sh/chart: keelson-0.10.0
         app.kubernetes.io/name: keelson
         app.kubernetes.io/instance: keelson
         app.kubernetes.io/component: script
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0"
         app.kubernetes.io/managed-by: Helm
     spec:
       restartPolicy: Never
@@ -764,11 +764,11 @@ metadata:
   name: keelson-backup
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     keelson/backup-target: '{"location":"/backup/keelson-{time}.db","storeFlags":[]}'
@@ -786,11 +786,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.9.0
+            helm.sh/chart: keelson-0.10.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.9.0"
+            app.kubernetes.io/version: "0.10.0"
             app.kubernetes.io/managed-by: Helm
             keelson/backup-of: keelson
         spec:
@@ -864,11 +864,11 @@ metadata:
   name: keelson-defrag
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   schedule: "0 3 * * 0"
@@ -885,11 +885,11 @@ spec:
       template:
         metadata:
           labels:
-            helm.sh/chart: keelson-0.9.0
+            helm.sh/chart: keelson-0.10.0
             app.kubernetes.io/name: keelson
             app.kubernetes.io/instance: keelson
             app.kubernetes.io/component: script
-            app.kubernetes.io/version: "0.9.0"
+            app.kubernetes.io/version: "0.10.0"
             app.kubernetes.io/managed-by: Helm
         spec:
           restartPolicy: Never
@@ -960,11 +960,11 @@ metadata:
   name: keelson-peer-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -986,11 +986,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-peer
@@ -1018,11 +1018,11 @@ metadata:
   name: keelson-client-ca
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
@@ -1044,11 +1044,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   commonName: keelson-client
@@ -1079,11 +1079,11 @@ metadata:
   name: keelson-selfsigned
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   selfSigned: {}
@@ -1095,11 +1095,11 @@ metadata:
   name: keelson-peer
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-peer-ca }
@@ -1111,11 +1111,11 @@ metadata:
   name: keelson-client
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   ca: { secretName: keelson-client-ca }
@@ -1127,11 +1127,11 @@ metadata:
   name: keelson
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1159,11 +1159,11 @@ metadata:
   name: keelson-controller
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: controller
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
     release: prometheus
 spec:
@@ -1190,11 +1190,11 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   failurePolicy: Fail
@@ -1227,11 +1227,11 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: keelson.keelson-scale-floor
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: member
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
 spec:
   policyName: keelson.keelson-scale-floor
@@ -1244,11 +1244,11 @@ metadata:
   name: keelson-test-cluster
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test
@@ -1325,11 +1325,11 @@ metadata:
   name: keelson-test-smoke
   namespace: "keelson"
   labels:
-    helm.sh/chart: keelson-0.9.0
+    helm.sh/chart: keelson-0.10.0
     app.kubernetes.io/name: keelson
     app.kubernetes.io/instance: keelson
     app.kubernetes.io/component: script
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     app.kubernetes.io/managed-by: Helm
   annotations:
     helm.sh/hook: test

@@ -6,20 +6,17 @@ import { runSeed } from '../regions/run-seed.ts'
 import { Difference, isSame } from './difference.ts'
 import { createLockstepNode } from './lockstep.ts'
 import type { PreviousRelease } from './previous-release.ts'
-import { withPreviousRules } from './previous-rules.ts'
 
 export function compareGroup(release: PreviousRelease, seed: number, steps: number): RunStats {
   const simulation = new Simulation({ seed, createNode: (...parts) => createLockstepNode(release, ...parts) })
-  withPreviousRules(() => {
-    for (let i = 0; i < steps; i++) simulation.step()
-  })
+  for (let i = 0; i < steps; i++) simulation.step()
   const { stats, checker } = simulation
   return { ...stats, steps, leaders: checker.terms, entriesCommitted: checker.commit }
 }
 
 /** Returns the number of packets, disk writes and commits that were compared. */
 export function compareRegions(release: PreviousRelease, seed: number): number {
-  const current = withPreviousRules(() => recordRegions(Tiers, seed))
+  const current = recordRegions(Tiers, seed)
   const previous = recordRegions(release.Tiers, seed)
   for (let i = 0; i < Math.max(current.length, previous.length); i++) {
     if (!isSame(current[i], previous[i])) throw new Difference(`output ${i}`, current[i], previous[i])

@@ -1,4 +1,4 @@
-/** A Raft node that repeats each call on the previous release's core, and throws if the results differ. Early commit is off. */
+/** A Raft node that repeats each call on the previous release's core, and throws if the results differ. */
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
 import type { RaftConfig } from '../../../src/consensus/raft/ready.ts'
 import type { Snapshot } from '../../../src/consensus/raft/storage.ts'
@@ -14,7 +14,7 @@ export function createLockstepNode(release: PreviousRelease, config: RaftConfig,
   const snapshots: (Snapshot | undefined)[] = []
   const record = (): Snapshot | undefined => snapshots[snapshots.push(config.getSnapshot?.()) - 1]
   const replay = (): Snapshot | undefined => snapshots.shift()
-  const current = new TestNode({ ...config, earlyCommit: false, random, getSnapshot: record })
+  const current = new TestNode({ ...config, random, getSnapshot: record })
   const log = new release.Log(disk.contents())
   const previous = new release.RawNode({ ...config, log, random, getSnapshot: replay, logEvent: () => undefined })
 
@@ -34,5 +34,5 @@ export function createLockstepNode(release: PreviousRelease, config: RaftConfig,
   const methods = [RawNode, TestNode]
     .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
     .map((name) => [name, (...args: unknown[]) => compare(name, args)])
-  return { ...Object.fromEntries(methods), earlyCommitStatus: () => current.earlyCommitStatus() }
+  return Object.fromEntries(methods)
 }

@@ -1,7 +1,6 @@
 /** A group in which each member runs this tree's core or the previous release's, chosen again at each of its starts. */
-import { type Message, newMessage } from '../../../src/consensus/raft/message.ts'
 import { RawNode } from '../../../src/consensus/raft/raw-node.ts'
-import type { EarlyCommitStatus, RaftConfig, Ready } from '../../../src/consensus/raft/ready.ts'
+import type { RaftConfig } from '../../../src/consensus/raft/ready.ts'
 import { TestNode } from '../../support/raft/test-node.ts'
 import { Random } from '../../support/random.ts'
 import { defaultSteps } from '../raft/run-seed.ts'
@@ -22,34 +21,12 @@ export function runMixedGroup(release: PreviousRelease, seed: number, steps = de
 }
 
 function createPreviousNode(release: PreviousRelease, config: RaftConfig): TestNode {
-  // In release 0.8, early commit is a part of the fast path.
-  const fastPath = config.fastPath && { ...config.fastPath, supportsOffers: () => config.earlyCommit }
-  const node = new release.RawNode({ ...config, fastPath })
-  // As in a real member, the responses to the reads of an earlier process find no reader.
-  const contexts = new Set<string>()
-  // The codec gives a missing field its zero value.
-  const decode = (messages: readonly Message[]): Message[] => messages.map(newMessage)
+  const node = new release.RawNode(config)
   const methods = [RawNode, TestNode]
     .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
     .map((name) => [
       name,
       (...args: unknown[]) => (Reflect.get(node, name) ?? Reflect.get(TestNode.prototype, name)).apply(node, args),
     ])
-  return {
-    ...Object.fromEntries(methods),
-    earlyCommitStatus: (): EarlyCommitStatus => ({ commits: 0, directReads: 0 }),
-    readIndex(context: string) {
-      contexts.add(context)
-      return node.readIndex(context)
-    },
-    ready(): Ready {
-      const { messages, write, readStates, ...rest } = node.ready()
-      return {
-        ...rest,
-        messages: decode(messages),
-        write: write && { ...write, replies: decode(write.replies) },
-        readStates: readStates.filter(({ context }) => contexts.has(context)),
-      }
-    },
-  }
+  return Object.fromEntries(methods)
 }
