@@ -26,6 +26,7 @@ import { moveEtcdLogAside } from '../../../src/storage/etcd-files/etcd-wal.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { Wal } from '../../../src/storage/wal/wal.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
+import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { etcdFilesOf } from '../../support/starts/etcd-data-dir.ts'
@@ -95,19 +96,20 @@ test('a first start from a backup, retried with a newer one, has the rows of exa
   })
 })
 
-test("a first start honors a backup's minimum revision, and is empty if no backup is found", async () => {
+test("a first start skips to the floor or to a backup's higher minimum revision, and is empty without a backup", async () => {
   const open = await backupOf('a')
-  for (const [minRevision, expected] of [
-    [5, ['a=v@2', 'k=v@1000000003']],
-    [3e9, ['a=v@2', 'k=v@3000000001']],
-    [undefined, ['k=v@2']],
-  ] as const) {
-    const backup = async () => minRevision && Object.assign(await open(), { minRevision })
+  for (const minRevision of [5, 8e13]) {
+    const backup = async () => Object.assign(await open(), { minRevision })
+    const sinceMs = Date.now()
     await withDrainedMember(new SimulatedDisk(1).start(), { backup }, async (host) => {
-      await put(host, 'k', 'v')
-      assert.deepEqual(await keysOf(host), expected)
+      assert.deepEqual(await keysOf(host), ['a=v@2'])
+      assertRecoveredAt(host.revision, { from: Math.max(2, minRevision - defaultRevisionBump), sinceMs })
     })
   }
+  await withDrainedMember(new SimulatedDisk(1).start(), { backup: async () => undefined }, async (host) => {
+    await put(host, 'k', 'v')
+    assert.deepEqual(await keysOf(host), ['k=v@2'])
+  })
 })
 
 async function putDown(disk: SimulatedDisk, left: ReadonlyMap<string, Buffer>): Promise<void> {
@@ -276,7 +278,7 @@ for (const { name, again } of [
 
 /** Checks the revision, the origin and the kept history of a member that was forced at `revision`. */
 async function assertSkippedOnce(files: Files, host: Host, revision: number): Promise<void> {
-  assert.equal(Math.floor((host.revision - revision) / defaultRevisionBump), 1)
+  assertRecoveredAt(host.revision, { from: revision, sinceMs: performance.timeOrigin })
   const { predecessors } = host.member.machine.membership.origin
   assert.deepEqual(
     predecessors.map((each) => [each.revision, each.timeMs]),
