@@ -119,7 +119,7 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['controller.enabled=false,auth.users./root.existingSecret=a', 'gives no name for a password file'],
     ['auth.users.a.certificate=true', 'auth.users.a.certificate needs members that ask for one'],
     ['auth.users.a_b.roles={x},auth.users.a-b.roles={x}', 'would share the Secret keelson-user-a-b'],
-    ['image.tag=0.7.0', 'image.tag 0.7.0 is too old for this chart'],
+    ['image.tag=0.8.0', 'image.tag 0.8.0 is too old for this chart'],
     ['quotas./a.bytes=lots', '/bytes'],
     ['quotas./a.keys=1,follow.endpoints={http://etcd:2379}', 'a replica copies its users, roles and quotas'],
     ['backup.target=s3', '/backup/s3/bucket'],

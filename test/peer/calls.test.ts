@@ -143,7 +143,7 @@ test('a non-member may make the calls that are open to anyone', { timeout }, asy
   // A claimed member id is ignored if the caller does not know the cluster id.
   const claims = new PeerClient({ clock: realClock, identity: { memberId: 9n, clusterId: 0n, version: '3.7.1' } })
   assert.equal((await claims.call(two.url, 'join', Buffer.from('me'), soon)).toString(), '0 me')
-  assert.deepEqual(await stranger.getJson(two.url, '/members', soon), [])
+  assert.deepEqual((await stranger.getJson(two.url, '/members', soon)).json, [])
   assert.deepEqual(await stranger.getText(two.url, '/members', soon), { body: '[]', clusterId: 0xc0ffeen })
   stranger.close()
   claims.close()

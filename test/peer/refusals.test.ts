@@ -215,7 +215,7 @@ test('the peer port serves its HTTP endpoints', { timeout }, async () => {
       members: () => '[{"id":10276657743932975437,"peerURLs":["http://10.0.0.1:2380"],"name":"a"}]',
     },
   }))) as [TestMember, TestMember]
-  const version = await one.transport.getJson(two.url, '/version', { timeoutMs: 5000 })
+  const { json: version } = await one.transport.getJson(two.url, '/version', { timeoutMs: 5000 })
   assert.deepEqual(version, { etcdserver: '3.7.1', etcdcluster: '3.7.0', storage: '3.7.0' })
   const members = await fetch(`${two.url}/members`)
   assert.equal(members.headers.get('x-etcd-cluster-id'), testCluster.toString(16))

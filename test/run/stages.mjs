@@ -247,7 +247,7 @@ export const stages = {
       'test/sim/regions/availability.test.ts',
       'test/tls/fuzz/',
     ],
-    tools: ['etcd', 'older-etcd', 'release'],
+    tools: ['etcd', 'older-etcd', 'release', 'release 0.8.0'],
     packages: {
       cc: 'build-essential',
       curl: 'curl',
@@ -288,7 +288,7 @@ export const stages = {
       'cert-manager',
       'consumers argocd helm4 kubeadm moto',
       'release',
-      'release 0.7.0',
+      'release 0.8.0',
       'release 0.6.0',
     ],
     packages: { ...controlPlane.packages, 'age-keygen': 'age', ipset: 'ipset', iptables: 'iptables' },

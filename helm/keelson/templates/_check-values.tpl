@@ -77,8 +77,8 @@ dependency, and a template cannot read the schema, so files/value-names.json is 
 {{- if eq (toString .Values.image.tag) "latest" -}}
 {{- fail "image.tag is latest, so a restart could change a member's version: set a version, or '' for the chart's version" -}}
 {{- end -}}
-{{- if regexMatch "^v?0[.][0-7][.][0-9]" (toString .Values.image.tag) -}}
-{{- fail (printf "image.tag %s is too old for this chart: use 0.8.0 or later, or the chart of that release" .Values.image.tag) -}}
+{{- if regexMatch "^v?0[.][0-8][.][0-9]" (toString .Values.image.tag) -}}
+{{- fail (printf "image.tag %s is too old for this chart: use 0.9.0 or later, or the chart of that release" .Values.image.tag) -}}
 {{- end -}}
 {{- if contains "://" $image -}}
 {{- fail (printf "the image would be %q: write global.imageRegistry and image.repository without http:// or https://" $image) -}}

@@ -14,9 +14,6 @@ export const reasonHeader = 'keelson-reason'
 /** The value of the `Upgrade` header. Increment the number for any framing change that older members cannot read. */
 export const streamProtocol = 'keelson-peer/1'
 
-/** Sent in every stream request, because a member of 0.8 sends `progress` frames only if it finds this header. */
-export const progressHeader = 'keelson-progress'
-
 /**
  * A member that requires authentication sends a challenge in responses, and expects a proof in requests
  * (`authenticator.ts`).

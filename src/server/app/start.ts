@@ -27,6 +27,7 @@ import { isHeld, waitWhileHeld } from '../managed/restore-hold.ts'
 import type { Quarantine } from '../managed/volume-plan.ts'
 import { memberDirectory, memberNames } from '../member/data-files.ts'
 import { Host, type HostOptions } from '../member/host.ts'
+import { recordServedRelease } from '../member/start/old-release.ts'
 import { warnOfIgnoredJoin } from '../member/start/survey.ts'
 import { Activity, openAuditOutput } from './activity.ts'
 import type { PreparedMember } from './container-health.ts'
@@ -171,6 +172,7 @@ async function compare(startOptions: StartOptions, { options, host, handlers, li
 
 async function serve({ config, logger, embedding }: StartOptions, opened: Opened): Promise<void> {
   const { context, options, host, activity, listeners, signal } = opened
+  void recordServedRelease(options.files, memberDirectory(config.dataDir), logger) // never rejects
   if (config.managed) await waitWhileHeld(host, options, signal)
   const recording = activity.recording('internal')
   await enableInitialAuth({ ...options, config, host, passwords: context.access.passwords, recording, signal })

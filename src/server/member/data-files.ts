@@ -51,6 +51,8 @@ export const memberNames = {
   forceRecord: 'force-new-cluster.done',
   /** Exists if the image has started this member on Bitnami's default address. */
   listenRecord: 'listens-on-all-addresses',
+  /** An empty file, once a member of this release has served from the directory. Rename it when the previous release is no longer 0.9. */
+  servedRecord: 'served-by-0.10',
   /** For stored data: a pod of release 0.4 wrote it in addition to the state's marker. This release only reads it. */
   legacyDivergenceMarker: 'DIVERGED',
 } as const

@@ -12,7 +12,7 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { limitsAt, waitForLimits } from '../../support/quota-limits.ts'
-import { missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
+import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
@@ -22,21 +22,18 @@ const fast = ['--unsafe-no-fsync', '--bcrypt-cost=4']
 const save = (client: Client, path: string) =>
   pipeline(snapshotFileChunks(client.maintenance.snapshot()), createWriteStream(path))
 
-const oldProgram = previousProgram()
+const oldProgram = builtRelease('0.8.0')
 
 test('while a member that missed the upgrade prevents the first quota, the status says so and keys are copied', {
-  skip: oldProgram === undefined && missingRelease(previousRelease.version),
+  skip: oldProgram === undefined && missingRelease('0.8.0'),
 }, async (t) => {
   await using source = await KeelsonProcess.start({ dataDir: testDirectory(t), args: fast })
   await using atSource = new Client({ endpoints: source.endpoint, ...timeouts })
   // A replica of 0.8 stays below the protocol level of quotas until it has one.
   await using replica = await startReplica([source.endpoint], { members: 3, args: fast, program: oldProgram })
-  await replica.member(2).stop()
+  await Promise.all(replica.members.map((member) => member.stop()))
   for (const member of replica.members) member.program = undefined
-  for (const member of replica.members.slice(0, 2)) {
-    await member.stop()
-    await member.start()
-  }
+  await Promise.all(replica.members.slice(0, 2).map((member) => member.start()))
   await using client = new Client({ endpoints: replica.member(0).endpoint, ...timeouts })
   const calls = replicaCalls(client)
   await atSource.quotas.set('a/', { keys: 1 })

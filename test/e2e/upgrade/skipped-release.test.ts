@@ -13,7 +13,6 @@ import { fullFormOnly } from '../../support/full-form.ts'
 import type { LogLine } from '../../support/keelson-process.ts'
 import { builtRelease, missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { startReplica } from '../../support/replica.ts'
-import { waitForDefaultLevel } from './stored-level.ts'
 
 const isWaiting = ({ msg }: LogLine): boolean => msg === 'waiting, because this upgrade would skip a release'
 const isServing = ({ msg }: LogLine): boolean => msg === 'ready to serve client requests'
@@ -22,7 +21,7 @@ function waitUntilNamed({ running }: ClusterMember, { name, idHex }: ClusterMemb
   return running.waitForLine((line) => isWaiting(line) && String(line['reason']).includes(`${name} (${idHex})`))
 }
 
-for (const version of ['0.7.0', '0.3.0']) {
+for (const version of ['0.8.0', '0.3.0']) {
   const program = builtRelease(version)
   const skip = program === undefined && missingRelease(version)
 
@@ -53,7 +52,7 @@ for (const version of ['0.7.0', '0.3.0']) {
   })
 
   test(`a member that starts before a voter of ${version} gives it no quorum, and serves once that voter has stopped`, {
-    skip: (version !== '0.7.0' && fullFormOnly) || skip,
+    skip: (version !== '0.8.0' && fullFormOnly) || skip,
   }, async () => {
     await using cluster = await startCluster({ program })
     const [first = assert.fail(), second = assert.fail(), old = assert.fail()] = cluster.members
@@ -78,10 +77,10 @@ for (const version of ['0.7.0', '0.3.0']) {
   })
 }
 
-const old = builtRelease('0.7.0')
-const skip = old === undefined && missingRelease('0.7.0')
+const old = builtRelease('0.8.0')
+const skip = old === undefined && missingRelease('0.8.0')
 
-test('a member does not join a cluster of 0.7, and a standby copies that cluster', { skip }, async () => {
+test('a member does not join a cluster of 0.8, and a standby copies that cluster', { skip }, async () => {
   await using cluster = await startCluster({ members: 1, program: old })
   const voter = cluster.member(0)
   await voter.client.put('key', 'value')
@@ -94,7 +93,7 @@ test('a member does not join a cluster of 0.7, and a standby copies that cluster
   assert.equal((await voter.client.call(methods.memberList, {})).members.length, 1)
 })
 
-test('a voter of 0.7 does not count a waiting member for the quorum after a removal', { skip }, async () => {
+test('a voter of 0.8 does not count a waiting member for the quorum after a removal', { skip }, async () => {
   await using cluster = await startCluster({ program: old })
   const leader = await cluster.leader()
   const [waiting = assert.fail(), other = assert.fail()] = await cluster.followers()
@@ -111,12 +110,11 @@ test('a voter of 0.7 does not count a waiting member for the quorum after a remo
   await leader.client.put('key', 'value')
 })
 
-test('a stray voter of 0.7 does not keep an upgraded cluster from restarting', {
+test('a stray voter of 0.8 does not keep an upgraded cluster from restarting', {
   skip: fullFormOnly || skip,
 }, async () => {
   await using cluster = await startCluster()
   const [restarted = assert.fail(), , stray = assert.fail()] = cluster.members
-  await waitForDefaultLevel(restarted)
   await stray.stop()
   stray.program = old
   await stray.start()
@@ -137,10 +135,10 @@ test('a pod that waits tells the controller why, as a running member', { skip },
   const lifecycle = new LifecycleClient({ client, signing: { secret: undefined, wallMs: Date.now }, timeoutMs: 30_000 })
   const { phase, reason, memberId, leader } = await eventually('the pod listens', () => lifecycle.status(pod.peerUrl))
   assert.deepEqual({ phase, memberId, leader }, { phase: SlotPhase.RUNNING, memberId: pod.id, leader: 0n })
-  assert.match(reason, /^member m2 \(\w+\) runs Keelson 0\.7 or older/)
+  assert.match(reason, /^member m2 \(\w+\) runs Keelson 0\.8 or older/)
 })
 
-test('a pod of the previous release that has no member causes no wait, although it responds with 404', {
+test('a pod of the previous release that has no member causes no wait', {
   skip: previousProgram() === undefined && missingRelease(previousRelease.version),
 }, async () => {
   await using cluster = await startCluster({ program: previousProgram() })

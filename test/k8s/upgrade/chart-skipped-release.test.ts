@@ -11,7 +11,7 @@ import { keelsonImage } from '../../support/kubernetes/images.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
 import { ChartRelease } from '../chart-release.ts'
 
-const version = '0.7.0'
+const version = '0.8.0'
 const program = builtRelease(version)
 const skip = skipLong || (program === undefined && missingRelease(version))
 const tree = join(program ?? '', '../../..')
@@ -55,7 +55,7 @@ for (const strategy of ['RollingUpdate', 'managed']) {
       await plane.kubectl('delete', '--raw', '/api/v1/namespaces/default/events')
       await release.upgrade()
       const findEvent = async () =>
-        (await plane.events()).find(({ reason, message }) => reason === 'PodFailing' && /0\.7 or older/.test(message))
+        (await plane.events()).find(({ reason, message }) => reason === 'PodFailing' && /0\.8 or older/.test(message))
       await eventually('the controller reports the wait', findEvent, longLimitMs)
       await client.kv.put(key, 'value')
     }

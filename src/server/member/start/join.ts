@@ -147,7 +147,7 @@ async function checkClusterVersion(
 /** Returns '' if the peer does not report a version. */
 async function fetchClusterVersion(client: PeerClient, url: string, logger: Logger): Promise<string> {
   try {
-    const response = await client.getJson(url, '/version', { timeoutMs: versionTimeoutMs })
+    const { json: response } = await client.getJson(url, '/version', { timeoutMs: versionTimeoutMs })
     const found =
       typeof response === 'object' && response !== null && 'etcdcluster' in response ? String(response.etcdcluster) : ''
     return parseVersion(found) === undefined ? '' : found
@@ -265,7 +265,7 @@ async function waitForOldVoters(
   { clock, logger }: JoinOptions,
 ): Promise<void> {
   const isOld = async ({ peerUrls: [url = ''] }: Voter): Promise<boolean> => {
-    const response = sendCall(client, url, 'fitSettings', undefined, { timeoutMs: versionTimeoutMs })
+    const response = client.getJson(url, '/version', { timeoutMs: versionTimeoutMs })
     return (await judgeRelease(response, clusterId)) === 'old'
   }
   const waitFor = async (voter: Voter): Promise<void> => {

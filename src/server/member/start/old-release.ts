@@ -1,9 +1,11 @@
 /** Recognizes the peers with which an upgrade would skip a release. */
+import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
-import { isUnknownCall } from '../../../consensus/peer/calls.ts'
-import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
+import type { PeerPage } from '../../../consensus/peer/peer-client.ts'
+import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
+import { memberNames } from '../data-files.ts'
 
 /** How often an old voter is asked again. */
 export const oldReleaseRetryMs = 500
@@ -11,24 +13,41 @@ export const oldReleaseRetryMs = 500
 export type Voter = Pick<MemberInfo, 'id' | 'name' | 'peerUrls'>
 
 /**
- * Judges a peer by its response to `fitSettings`. Release 0.8 does not tell its number, but is the first to serve that call.
+ * Judges a peer by its `/version`. Release 0.9 is the first whose page has the field `release`.
  *
- * Status 404 alone proves nothing. It also comes from a pod without a member, from another cluster at the same address,
- * from a proxy, and from etcd. None of them sends this cluster's ID with it.
+ * A page without that field alone proves nothing. It also comes from a pod without a member, from another cluster at the same
+ * address, from a proxy, and from etcd. None of them sends this cluster's ID with it.
  */
 export async function judgeRelease(
-  response: Promise<unknown>,
+  response: Promise<PeerPage>,
   clusterId: bigint,
 ): Promise<'supported' | 'old' | 'unknown'> {
   const [result] = await Promise.allSettled([response])
-  if (result.status === 'fulfilled') return 'supported'
-  const error: unknown = result.reason
-  if (!(error instanceof PeerCallError) || error.clusterId !== clusterId) return 'unknown'
-  return isUnknownCall(error) ? 'old' : 'supported'
+  if (result.status === 'rejected' || result.value.clusterId !== clusterId) return 'unknown'
+  const { json } = result.value
+  return typeof json === 'object' && json !== null && 'release' in json ? 'supported' : 'old'
+}
+
+/** True if this release has served clients from the directory, so that its cluster's upgrade is behind it. */
+export async function hasServedOnThisRelease(files: Files, member: string): Promise<boolean> {
+  return (await files.stat(join(member, memberNames.servedRecord))) !== undefined
+}
+
+/** A failure is only logged, because the record matters only if a voter returns to an old release. */
+export async function recordServedRelease(files: Files, member: string, logger: Logger): Promise<void> {
+  const path = join(member, memberNames.servedRecord)
+  try {
+    if (!(await hasServedOnThisRelease(files, member))) await (await files.open(path, { mode: 'create' })).close()
+  } catch (error) {
+    logger.warn('cannot record that this release has served, so the next start may wait for an old voter', {
+      path,
+      error,
+    })
+  }
 }
 
 export function describeOldVoter({ id, name }: Voter): string {
-  return `member ${name === '' ? hexId(id) : `${name} (${hexId(id)})`} runs Keelson 0.7 or older`
+  return `member ${name === '' ? hexId(id) : `${name} (${hexId(id)})`} runs Keelson 0.8 or older`
 }
 
 export const oldVoterAdvice =

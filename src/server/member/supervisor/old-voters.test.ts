@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as settle } from 'node:timers/promises'
-import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { PeerCallError } from '../../../consensus/peer/peer-client.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
@@ -11,36 +10,38 @@ import { oldReleaseRetryMs } from '../start/old-release.ts'
 import { OldVoters } from './old-voters.ts'
 
 const clusterId = 7n
-const settings = { isEnabled: false, quotaBytes: 1, heapBytes: 1, processBytes: 1, valueCacheBytes: 1 }
-const failures = {
-  supported: undefined,
-  old: new PeerCallError('refused', 'unknown call', { status: 404, clusterId }),
-  foreign: new PeerCallError('refused', 'unknown call', { status: 404, clusterId: 8n }),
-  proxy: new PeerCallError('refused', 'not found', { status: 404 }),
-  down: new PeerCallError('unreachable', 'connection refused'),
-  slow: new PeerCallError('timeout', 'no response'),
+const oldPage = { etcdserver: '3.7.1', rules: 6 }
+const responses = {
+  supported: async () => ({ json: { ...oldPage, release: '0.9.0' }, clusterId }),
+  old: async () => ({ json: oldPage, clusterId }),
+  foreign: async () => ({ json: oldPage, clusterId: 8n }),
+  etcd: async () => ({ json: oldPage, clusterId: 0n }),
+  proxy: () => Promise.reject(new PeerCallError('refused', 'not found', { status: 404 })),
+  down: () => Promise.reject(new PeerCallError('unreachable', 'connection refused')),
+  slow: () => Promise.reject(new PeerCallError('timeout', 'no response')),
 }
-type State = keyof typeof failures
+type State = keyof typeof responses
 
 /** Member 1 starts. Member 2 is a supported voter, and member 3 is in `state`. */
-function start(state: State, { protocolLevel = 2, isLearner = false } = {}) {
+function start(state: State, { hasServedBefore = false, isLearner = false } = {}) {
   const clock = new SimulatedClock()
   const facts = { hasServed: false }
   const members = () => [1n, 2n, 3n].map((id) => ({ id, name: `m${id}`, isLearner: isLearner && id === 3n }))
-  const member = { condition: { facts }, machine: { membership: { protocolLevel, members } } } as unknown as Member
-  const { call } = fakePeerCalls((id) => ({
-    fitSettings: () => (id === 3n && state !== 'supported' ? Promise.reject(failures[state]) : settings),
-  }))
+  const member = {
+    condition: { facts },
+    machine: { membership: { protocolLevel: defaultLevel, members } },
+  } as unknown as Member
+  const readVersionPage = (id: bigint) => responses[id === 3n ? state : 'supported']()
   const voters = new OldVoters({
     member: () => member,
-    peers: { call, connectedSinceMs: () => (state === 'down' ? undefined : 0) },
+    peers: { readVersionPage, connectedSinceMs: () => (state === 'down' ? undefined : 0) },
     identity: { memberId: 1n, clusterId },
     clock,
     logger: silentLogger,
     onFatal: assert.ifError,
   })
   let hasProceeded = false
-  void voters.wait().then(() => {
+  void voters.wait(hasServedBefore).then(() => {
     hasProceeded = true
   })
   /** Lets member 3 be asked again, and returns whether member 1 has started Raft and admits messages. */
@@ -57,19 +58,19 @@ function start(state: State, { protocolLevel = 2, isLearner = false } = {}) {
   return { voters, facts, after, setState }
 }
 
-for (const state of ['supported', 'foreign', 'proxy', 'down', 'slow'] as const)
+for (const state of ['supported', 'foreign', 'etcd', 'proxy', 'down', 'slow'] as const)
   test(`a member does not wait for a voter that is ${state}`, async () => assert.ok(await start(state).after(state)))
 
-test('a member waits neither for an old learner, nor in a cluster that has reached its level', async () => {
+test('a member waits neither for an old learner, nor if it has served on this release before', async () => {
   assert.ok(await start('old', { isLearner: true }).after('old'))
-  assert.ok(await start('old', { protocolLevel: defaultLevel }).after('old'))
+  assert.ok(await start('old', { hasServedBefore: true }).after('old'))
 })
 
 for (const end of ['down', 'supported'] as const) {
   test(`a member names an old voter, and waits through a slow response until that voter is ${end}`, async () => {
     const { voters, after } = start('old')
     assert.deepEqual([await after('old'), await after('slow')], [false, false])
-    assert.match(voters.reason ?? '', /^member m3 \(3\) runs Keelson 0\.7 or older: /)
+    assert.match(voters.reason ?? '', /^member m3 \(3\) runs Keelson 0\.8 or older: /)
     assert.deepEqual([await after(end), voters.reason], [true, undefined])
   })
 }

@@ -1,17 +1,17 @@
 /**
- * Keeps a starting member out of Raft while a voter of release 0.7 or older responds, so that an upgrade that skips a release
+ * Keeps a starting member out of Raft while a voter of release 0.8 or older responds, so that an upgrade that skips a release
  * stops at its first member, and that member can return to the old release.
  *
  * The voters are asked before Raft starts. One that is unreachable then is asked whenever a stream opens in either
  * direction, because a member dials before it listens. Its messages are dropped meanwhile, which is always safe in Raft.
  *
- * Two kinds of member never wait, because a stray old voter would otherwise take the quorum from an upgraded cluster: one that
- * has served since its start, and one whose cluster has reached `defaultLevel`.
+ * A member that has ever served on this release does not wait, because a stray old voter would otherwise take the quorum from an
+ * upgraded cluster. The protocol level cannot show that, because a cluster of 0.8 can have reached the highest.
  */
 import { hexId } from '../../../base/bytes.ts'
+import type { PeerPage } from '../../../consensus/peer/peer-client.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
-import { defaultLevel } from '../../../state/cluster/protocol-level.ts'
 import type { Member } from '../member.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import { queryTimeoutMs } from '../peers/queries.ts'
@@ -26,7 +26,9 @@ import {
 
 export interface OldVotersOptions {
   readonly member: () => Member | undefined
-  readonly peers: Pick<PeerLink, 'call' | 'connectedSinceMs'>
+  readonly peers: Pick<PeerLink, 'connectedSinceMs'> & {
+    readVersionPage(id: bigint, timeoutMs: number): Promise<PeerPage>
+  }
   readonly identity: { readonly memberId: bigint; readonly clusterId: bigint }
   readonly clock: Clock
   readonly logger: Logger
@@ -42,6 +44,7 @@ export class OldVoters {
   readonly #old = new Map<bigint, Voter>()
   readonly #supported = new Set<bigint>()
   readonly #closed = new AbortController()
+  #hasServedBefore = false
 
   constructor(options: OldVotersOptions) {
     this.#options = options
@@ -53,8 +56,12 @@ export class OldVoters {
     return `${[...this.#old.values()].map(describeOldVoter).join(', and ')}: ${oldVoterAdvice}`
   }
 
-  /** Asks all voters, and resolves once no old one responds, or after `close`. */
-  async wait(): Promise<void> {
+  /**
+   * Asks all voters, and resolves once no old one responds, or after `close`.
+   * @param hasServedBefore true if an earlier process of this release has served from the data directory
+   */
+  async wait(hasServedBefore: boolean): Promise<void> {
+    this.#hasServedBefore = hasServedBefore
     for (const voter of this.#listVotersToAsk()) this.#ask(voter)
     while (this.#asking.size > 0) await Promise.all(this.#asking.values())
   }
@@ -74,11 +81,9 @@ export class OldVoters {
   }
 
   get #mayWait(): boolean {
-    if (this.#closed.signal.aborted) return false
-    const member = this.#options.member()
-    // A wait outlasts the reopening of a damaged state.
-    if (member === undefined) return true
-    return !member.condition.facts.hasServed && member.machine.membership.protocolLevel < defaultLevel
+    if (this.#closed.signal.aborted || this.#hasServedBefore) return false
+    // A wait outlasts the reopening of a damaged state, during which there is no member.
+    return this.#options.member()?.condition.facts.hasServed !== true
   }
 
   #listVotersToAsk(): Voter[] {
@@ -102,7 +107,7 @@ export class OldVoters {
     const { id } = voter
     while (this.#mayWait) {
       this.#reconnected.delete(id)
-      const release = await judgeRelease(peers.call(id, 'fitSettings', undefined, queryTimeoutMs), identity.clusterId)
+      const release = await judgeRelease(peers.readVersionPage(id, queryTimeoutMs), identity.clusterId)
       if (release === 'supported') this.#supported.add(id)
       if (release === 'unknown' && this.#reconnected.has(id)) continue
       // One slow response does not end the wait, because a voter that stays connected would not be asked again.

@@ -19,6 +19,7 @@ import {
   serveCalls,
   type UnsignedCallName,
 } from '../../../consensus/peer/calls.ts'
+import type { PeerPage } from '../../../consensus/peer/peer-client.ts'
 import type { PeerTls } from '../../../consensus/peer/peer-tls.ts'
 import { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { Message } from '../../../consensus/raft/message.ts'
@@ -261,12 +262,16 @@ export class Peers implements PeerLink {
   }
 
   async versionOf(id: bigint): Promise<string> {
+    return parseVersionResponse((await this.readVersionPage(id, versionTimeoutMs)).json)
+  }
+
+  /** Returns the `/version` of the first of the member's URLs that responds. */
+  async readVersionPage(id: bigint, timeoutMs: number): Promise<PeerPage> {
     const urls = this.#options.member()?.machine.membership.member(id)?.peerUrls ?? []
     let failure: unknown = new Error('no address of the member is known')
     for (const url of urls) {
       try {
-        const options = { timeoutMs: versionTimeoutMs, idempotent: true }
-        return parseVersionResponse(await this.transport.getJson(url, '/version', options))
+        return await this.transport.getJson(url, '/version', { timeoutMs, idempotent: true })
       } catch (error) {
         failure = error
       }
