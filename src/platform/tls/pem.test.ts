@@ -95,7 +95,14 @@ test('a comment in any encoding hides no block', () => {
     utf16('\ufeff# Müller\r\n'),
   ]
   for (const comment of comments) {
-    const file = Buffer.concat([comment, Buffer.from(pair.cert), comment, Buffer.from(two.cert), comment])
+    const file = Buffer.concat([
+      Buffer.from('\n'),
+      comment,
+      Buffer.from(pair.cert),
+      comment,
+      Buffer.from(two.cert),
+      comment,
+    ])
     assert.equal(pemProblem(file, 'certificate'), undefined)
     assert.equal(certificatesIn(normalizePem(file)).length, 2)
     createSecureContext({
@@ -108,6 +115,7 @@ test('a comment in any encoding hides no block', () => {
 test('a file with a block in another encoding is rejected, and never read in part', () => {
   const files = [
     [utf16(one.cert)],
+    [utf16('\ufeff# A comment\r\n'), Buffer.from(one.cert)],
     [Buffer.from(one.cert), utf16(two.cert)],
     [Buffer.from(one.cert), utf16(`\ufeff${two.cert}`)],
     [utf16(`\ufeff${one.cert}`), Buffer.from(two.cert)],

@@ -25,11 +25,8 @@ const mixedEncodings =
 
 const countBlocks = (text: string): number => text.match(contentStart)?.length ?? 0
 
-/** A byte order mark may belong only to a comment that PowerShell has written in front of the blocks. */
 export function pemText(file: Buffer | string): string {
-  if (typeof file === 'string') return file
-  const text = decodeKeyFile(file)
-  return countBlocks(text) > 0 ? text : file.toString()
+  return typeof file === 'string' ? file : decodeKeyFile(file)
 }
 
 /**
