@@ -34,7 +34,7 @@ const streamingMethod = methodRule('KvService.methods.rangeStream')
 
 export class Client extends Namespace implements AsyncDisposable {
   // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because the type
-  // declaration of 0.8 has them on `Client` itself.
+  // declaration of 0.9 has them on `Client` itself.
   declare readonly kv: Namespace['kv']
   declare readonly leases: Namespace['leases']
   readonly cluster: Cluster

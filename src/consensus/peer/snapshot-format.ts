@@ -49,7 +49,7 @@ class StreamDigest {
 }
 
 export class SnapshotWriter {
-  /** Set it once the receiver has announced that it knows the fast digest. A member of 0.8 begins each transfer with SHA-256. */
+  /** Set it once the receiver has announced that it knows the fast digest. */
   mayUseFastDigest = false
   readonly #digest = new StreamDigest()
 

@@ -142,13 +142,11 @@ export interface ConditionResponse {
   readonly neverHadLeader: boolean
   /** The ID of the member's origin, if its history began with an empty bootstrap. */
   readonly emptyOriginId: string
-  /** Always true. Without it, a member of 0.8 abandons the cleanup of lock keys (src/protocols/api/locks/queue-cleanup.ts). */
-  readonly claimsQueueKeys: boolean
   /** The lowest revision at which a watch can start. */
   readonly oldestRevision: number
   /**
    * The revision at which the member's restored cluster began, and how many revisions the restore skipped. Both are 0 if the
-   * cluster was not restored, or the member does not know. Release 0.8 sends 0.
+   * cluster was not restored, or the member does not know.
    */
   readonly startRevision: number
   readonly skippedRevisions: number
@@ -165,7 +163,6 @@ export interface ConditionResponseInit {
   readonly comparedInstances?: readonly string[] | undefined
   readonly neverHadLeader?: boolean | undefined
   readonly emptyOriginId?: string | undefined
-  readonly claimsQueueKeys?: boolean | undefined
   readonly oldestRevision?: number | undefined
   readonly startRevision?: number | undefined
   readonly skippedRevisions?: number | undefined
@@ -232,9 +229,6 @@ export function sizeConditionResponse(m: ConditionResponseInit): number {
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') {
     bytes += 1 + sizeUtf8(m.emptyOriginId)
   }
-  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) {
-    bytes += 1 + 1
-  }
   if (m.oldestRevision !== undefined && m.oldestRevision !== 0) {
     bytes += 1 + sizeNumber(m.oldestRevision)
   }
@@ -287,10 +281,6 @@ export function writeConditionResponse(m: ConditionResponseInit, buffer: Buffer,
     buffer[at++] = 82
     at = writeUtf8(buffer, at, m.emptyOriginId)
   }
-  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) {
-    buffer[at++] = 88
-    at = writeBool(buffer, at, m.claimsQueueKeys)
-  }
   if (m.oldestRevision !== undefined && m.oldestRevision !== 0) {
     buffer[at++] = 96
     at = writeNumber(buffer, at, m.oldestRevision)
@@ -316,7 +306,6 @@ const fieldsOfConditionResponse: FieldNames = {
   8: 'compared_instances',
   9: 'never_had_leader',
   10: 'empty_origin_id',
-  11: 'claims_queue_keys',
   12: 'oldest_revision',
   13: 'start_revision',
   14: 'skipped_revisions',
@@ -332,7 +321,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
   const comparedInstances: string[] = []
   let neverHadLeader: boolean = false
   let emptyOriginId: string = ''
-  let claimsQueueKeys: boolean = false
   let oldestRevision: number = 0
   let startRevision: number = 0
   let skippedRevisions: number = 0
@@ -367,9 +355,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
       case 82:
         emptyOriginId = r.utf8()
         break
-      case 88:
-        claimsQueueKeys = r.bool()
-        break
       case 96:
         oldestRevision = r.int64Number()
         break
@@ -393,7 +378,6 @@ export function readConditionResponse(r: Reader): ConditionResponse {
     comparedInstances,
     neverHadLeader,
     emptyOriginId,
-    claimsQueueKeys,
     oldestRevision,
     startRevision,
     skippedRevisions,
@@ -411,7 +395,6 @@ export function createConditionResponse(init?: ConditionResponseInit): Condition
     comparedInstances: [...(init?.comparedInstances ?? [])],
     neverHadLeader: init?.neverHadLeader ?? false,
     emptyOriginId: init?.emptyOriginId ?? '',
-    claimsQueueKeys: init?.claimsQueueKeys ?? false,
     oldestRevision: init?.oldestRevision ?? 0,
     startRevision: init?.startRevision ?? 0,
     skippedRevisions: init?.skippedRevisions ?? 0,
@@ -430,7 +413,6 @@ export function toJsonConditionResponse(m: ConditionResponseInit, _lists?: Lists
     json['compared_instances'] = m.comparedInstances.map((item) => item)
   if (m.neverHadLeader !== undefined && m.neverHadLeader) json['never_had_leader'] = m.neverHadLeader
   if (m.emptyOriginId !== undefined && m.emptyOriginId !== '') json['empty_origin_id'] = m.emptyOriginId
-  if (m.claimsQueueKeys !== undefined && m.claimsQueueKeys) json['claims_queue_keys'] = m.claimsQueueKeys
   if (m.oldestRevision !== undefined && m.oldestRevision !== 0) json['oldest_revision'] = String(m.oldestRevision)
   if (m.startRevision !== undefined && m.startRevision !== 0) json['start_revision'] = String(m.startRevision)
   if (m.skippedRevisions !== undefined && m.skippedRevisions !== 0)
@@ -463,10 +445,6 @@ export function fromJsonConditionResponse(json: unknown, depth = 0): ConditionRe
     emptyOriginId: fromText(
       pick(from, 'empty_origin_id', 'emptyOriginId'),
       'keelson.repair.ConditionResponse.empty_origin_id',
-    ),
-    claimsQueueKeys: fromBool(
-      pick(from, 'claims_queue_keys', 'claimsQueueKeys'),
-      'keelson.repair.ConditionResponse.claims_queue_keys',
     ),
     oldestRevision: fromInt64Number(
       pick(from, 'oldest_revision', 'oldestRevision'),

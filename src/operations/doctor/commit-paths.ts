@@ -3,7 +3,7 @@ import { findReportedLeader } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
 
-/** Members of etcd and of release 0.8 report no setting. */
+/** Members of etcd report no setting. */
 export function earlyCommit({ view }: Evidence): readonly Finding[] {
   const check = 'early-commit'
   const known = view.members.filter(({ status }) => status?.earlyCommit !== undefined)

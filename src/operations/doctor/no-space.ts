@@ -33,7 +33,7 @@ function findRecordedLimit(memberId: bigint, members: readonly MemberView[]): Sp
   return parseSpaceLimit(samples.find(({ labels }) => labels['server_id'] === hexId(memberId))?.labels['limit'])
 }
 
-/** For etcd and release 0.8, which record no limit. */
+/** For etcd, and for an alarm whose limit is not recorded. */
 function findFullLimit(view: MemberView | undefined): SpaceLimit | undefined {
   const { dbSize = 0, dbSizeInUse = 0, dbSizeQuota = 0 } = view?.status ?? {}
   const headroom = view?.metrics?.sum(checkedMetrics.memoryHeadroom)

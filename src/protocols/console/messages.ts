@@ -93,7 +93,7 @@ export interface Logins {
 export interface QuotaRejections {
   /** Each member's latest rejection under each quota in the last minute, newest first. `limit` is bytes, keys or rate. */
   readonly rejections: readonly { readonly prefix: Base64; readonly limit: string; readonly agoMs: number }[]
-  /** The members that did not respond, or that run 0.8, which does not report rejections. */
+  /** The members that did not respond. */
   readonly silentMembers: readonly string[]
 }
 
@@ -197,8 +197,7 @@ export interface MemberStatus {
   readonly peers: readonly { readonly id: string; readonly connected: boolean; readonly p99Ms: number | null }[]
   readonly certificates: readonly {
     readonly file: string
-    /** Members of release 0.8 do not send it. */
-    readonly notBeforeMs?: number | undefined
+    readonly notBeforeMs: number
     readonly notAfterMs: number
   }[]
   /** Absent with the default flags. */

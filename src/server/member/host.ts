@@ -336,8 +336,8 @@ export class Host implements MemberPort {
     return this.member.findRevertHazard(forecast, pause)
   }
 
-  doAllMembersClaimQueueKeys(): boolean | undefined {
-    return this.#member?.doAllMembersClaimQueueKeys()
+  mayRetryQueueCleanup(): boolean | undefined {
+    return this.#member?.mayRetryQueueCleanup()
   }
 
   clusterVersion(): string | undefined {

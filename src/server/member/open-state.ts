@@ -11,7 +11,7 @@ import type { Emit } from './events.ts'
 import type { MemberObserver } from './observer.ts'
 import { mayBeRegionMember } from './regions-port.ts'
 import type { MemoryBudget } from './space/memory-budget.ts'
-import { type StartOptions, stateMachineOptions, walOptions } from './start-options.ts'
+import { type StartOptions, stateMachineOptions } from './start-options.ts'
 import { StateMachine, type StateMachineOptions } from './state/state-machine.ts'
 
 /** The opened contents of the data directory. */
@@ -35,11 +35,6 @@ export async function readDisk(engine: Engine, log: OpenedWal, options: StartOpt
       offset,
       reason,
       deleted: log.skipped.paths,
-    })
-  }
-  if (log.needsFastPath && !walOptions(options).fastPath) {
-    logger.info('the WAL still contains fast-path writes', {
-      advice: 'before downgrading to a release without the fast path, restart this member once more',
     })
   }
   const raftLog = await loadRaftLog(engine, log)

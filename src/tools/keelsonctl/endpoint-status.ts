@@ -105,7 +105,7 @@ function statusTable(found: readonly EndpointStatus[]): { headers: string[]; row
   return { headers: [...headers, 'Fast Path', 'Early Commit'], rows }
 }
 
-/** A member with the default flags reports nothing, and neither does one of release 0.8 or etcd. */
+/** A member with the default flags reports nothing, and neither does one of etcd. */
 function earlyCommitText({ earlyCommit }: StatusResponse): string {
   if (earlyCommit === undefined) return 'default'
   return earlyCommit.enabled ? 'on' : 'off'

@@ -147,17 +147,6 @@ export const editSteps: Steps = {
     assert.equal(await tab.page.locator('.toast', { hasText: /not responding|abort/ }).count(), 0)
   },
 
-  async 'an undo covers the whole revision on a member of 0.8, which marks no row as partial'({ tab, client }) {
-    await write(client, { '/unmarked/a/1': '', '/unmarked/b/1': '' })
-    await tab.page.route('**/explorer/changes', async (route) =>
-      route.fulfill({ body: (await (await route.fetch()).text()).replaceAll('"partial"', '"unknown"') }),
-    )
-    await tab.go('changes//unmarked/a/')
-    await tab.click('Undo')
-    await tab.confirm('Apply 2 changes', '/unmarked/')
-    await tab.page.unrouteAll({ behavior: 'wait' })
-  },
-
   async 'a rename of keys that another client has deleted is not reported as done'({ tab, client }) {
     await write(client, { '/gone/a': '1', '/gone/b': '2', '/gone2/a': '1' })
     await startMove(tab, 'Rename', '/gone/', '/gone2/')

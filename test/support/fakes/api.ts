@@ -101,7 +101,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
       permissionsOf: () => [],
     },
     findRevertHazard: async () => undefined,
-    doAllMembersClaimQueueKeys: () => true,
+    mayRetryQueueCleanup: () => true,
     clusterVersion: () => '3.7.0',
     keys: {
       range: () => emptyRange,

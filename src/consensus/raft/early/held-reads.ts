@@ -33,7 +33,7 @@ export class HeldReads {
     this.#reads.push(read)
   }
 
-  /** A member of release 0.8, or one with early commit off, sends no report. */
+  /** A member with early commit off sends no report. */
   onHeartbeatResponse({ from, context, stored }: Message): void {
     if (stored > 0) this.#reports.set(from, { round: Number(context), stored })
   }

@@ -30,7 +30,7 @@ export class OfferReceiver {
     this.#acknowledged.clear()
   }
 
-  /** A decisive offer counts even with early commit off, as in release 0.8, because it replaces the leader's commit notice. */
+  /** A decisive offer counts even with early commit off, because it replaces the leader's commit notice. */
   onOffer(offer: Message): void {
     const { term, settings } = this.#core
     if (offer.term !== term) return

@@ -81,7 +81,7 @@ export class OfferSender extends EarlyCommitLeader {
     this.#offered.set(to, index)
     this.onOffered(index)
     const offer = draftMessage('MsgFastOffer', to)
-    // Release 0.8 commits up to the `index` of any offer, so a counted offer leaves that field empty.
+    // A follower commits up to the `index` of an offer, so a counted offer leaves that field empty.
     if (this.areMajority(core.id, to)) offer.index = index
     else {
       offer.stored = index

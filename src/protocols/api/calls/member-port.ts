@@ -368,7 +368,7 @@ export interface MemberPort {
   findRevertHazard(forecast: RevertForecast, pause: () => Promise<void>): Promise<string | undefined>
 
   /** See `QueueCleanup`. Undefined while the member is being replaced. */
-  doAllMembersClaimQueueKeys(): boolean | undefined
+  mayRetryQueueCleanup(): boolean | undefined
 
   /** `X.Y.0`, or undefined before it is decided. */
   clusterVersion(): string | undefined

@@ -17,7 +17,7 @@ for (const [name, { allClaim, ...want }] of Object.entries(cases)) {
     let attempts = 0
     const timers = new FakeTimers()
     const backend = fakeMemberPort({
-      doAllMembersClaimQueueKeys: () => allClaim,
+      mayRetryQueueCleanup: () => allClaim,
       propose: (request, call, done) => {
         if (++attempts < 3) done(new RequestError('Timeout'), undefined)
         else fakeMemberPort().propose(request, call, done)

@@ -27,7 +27,7 @@ export interface AbandonedKey {
 }
 
 export class QueueCleanup {
-  readonly #backend: Pick<MemberPort, 'doAllMembersClaimQueueKeys'>
+  readonly #backend: Pick<MemberPort, 'mayRetryQueueCleanup'>
   readonly #kv: Handlers<typeof KvService>
   readonly #timers: Timers
   /** Holds at most the calls that were open when the member lost its ability to write. */
@@ -65,7 +65,7 @@ export class QueueCleanup {
   }
 
   async #retry(): Promise<void> {
-    const isSafe = this.#backend.doAllMembersClaimQueueKeys()
+    const isSafe = this.#backend.mayRetryQueueCleanup()
     if (isSafe === false) this.#pending.clear()
     const attempt = async ([abandoned, caller]: [AbandonedKey, CallContext]): Promise<void> => {
       if (await this.#tryDelete(abandoned, caller)) this.#pending.delete(abandoned)

@@ -130,7 +130,7 @@ async function fetchMembersFromPeerPort(clientUrl: string): Promise<readonly Lis
   const get = async (url: string): Promise<unknown> =>
     (await fetch(url, { signal: AbortSignal.timeout(responseTimeoutMs) })).json()
   const { peer_urls: [peerUrl] = [] } = (await get(`${clientUrl}/debug/vars`)) as { peer_urls?: string[] }
-  // Release 0.8 does not report its peer URLs.
+  // etcd does not report its peer URLs.
   if (peerUrl === undefined)
     throw new Error('it requires a login: add -- --join=PEER_URL instead of its client address')
   return (await get(`${peerUrl}/members`)) as ListedMember[]

@@ -6,7 +6,7 @@
 
 import { defined } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
-import { hasReason, type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
 import type { Renewal } from '../../../consensus/peer/call-messages.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import type { Access } from '../access/access.ts'
@@ -19,14 +19,12 @@ import type { Lessor, LessorOptions } from './lessor.ts'
 const leaderChangeReasons: ReadonlySet<Reason> = new Set(['NoLeader', 'LeaderChanged', 'DiskStalled', 'Stopped'])
 const retryMs = 50
 
-export interface LeaseCallsOptions
-  extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source' | 'isSuperseded'> {
+export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases' | 'confirmLeader' | 'source'> {
   /** Whether clients may know of writes that this leader has not applied, and that change the response to a TTL query. */
   readonly mayHaveUnappliedWrites: (id: bigint, withKeys: boolean) => boolean
   readonly auth: Pick<Access, 'checkRenewal'>
   /** Returns a promise if clients may know of a change of users or roles that this leader has not applied. */
   readonly catchUpWithUsers: () => Promise<void> | undefined
-  readonly term: () => number
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number
@@ -39,8 +37,6 @@ export class LeaseCalls {
   readonly #options: LeaseCallsOptions
   readonly #renewals: ForwardedRenewals
   #separateRenewals = 0
-  /** A term whose leader is of release 0.8, and cannot judge renewals. This member's own check then decides. */
-  #termWithoutJudge: number | undefined
 
   constructor(options: LeaseCallsOptions) {
     this.#options = options
@@ -61,8 +57,6 @@ export class LeaseCalls {
         }
         return { ttlSeconds: await lessor.renew(id) }
       }
-      // A leader of 0.8 would renew the lease.
-      if (this.#options.isSuperseded?.()) throw new RequestError('Superseded')
       const ttlSeconds = await this.#renewals.renew(id, caller)
       if (ttlSeconds === denialTtls.PermissionDenied) throw new RequestError('PermissionDenied')
       if (ttlSeconds === denialTtls.InvalidAuthToken) throw new RequestError('InvalidAuthToken')
@@ -70,17 +64,9 @@ export class LeaseCalls {
     })
   }
 
-  async #forward(renewals: readonly Renewal[]): Promise<readonly bigint[]> {
+  #forward(renewals: readonly Renewal[]): Promise<readonly bigint[]> {
     const { leadership } = this.#options
-    const term = this.#options.term()
-    if (term !== this.#termWithoutJudge && renewals.some(({ caller }) => caller !== undefined)) {
-      try {
-        return await leadership.callLeader('leaseRenewAs', renewals)
-      } catch (error) {
-        if (!hasReason(error, 'UnknownMethod')) throw error
-        this.#termWithoutJudge = term
-      }
-    }
+    if (renewals.some(({ caller }) => caller !== undefined)) return leadership.callLeader('leaseRenewAs', renewals)
     const ids = renewals.map(({ id }) => id)
     return leadership.callLeader('leaseRenewMany', ids)
   }

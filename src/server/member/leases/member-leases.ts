@@ -106,7 +106,6 @@ export class MemberLeases implements LeasesPort {
         source() === undefined && (appliesEarlierTerm() || revokes.hasUserChange(consensus.term))
           ? auth.tryToCatchUp()
           : undefined,
-      term: () => consensus.term,
       lessor: this.lessor,
       leadership,
       requestTimeoutMs: memberRequestTimeoutMs(parts),
@@ -116,7 +115,6 @@ export class MemberLeases implements LeasesPort {
         appliesEarlierTerm() || (withKeys ? visibleIndex() > machine.appliedIndex : mayBeRevoked(id)),
       stopping,
       source,
-      isSuperseded,
     })
     this.deadlines = new DeadlineTransfer({
       clock,

@@ -1,9 +1,9 @@
 /**
  * Remembers which limit raised each NOSPACE alarm, for the log and for `doctor`.
  *
- * The alarm's entry names the limit. The alarm's row cannot, because a member of 0.8 must store the same rows. Each member
+ * The alarm's entry names the limit. The alarm's row cannot, because a member of 0.9 must store the same rows. Each member
  * therefore keeps its own record, in the state's directory, so that a snapshot replaces the alarms and the record together.
- * The limit is unknown after a snapshot, and if a client or a member of 0.8 has raised the alarm.
+ * The limit is unknown after a snapshot, and if a client has raised the alarm.
  *
  * The file has one line for each alarm: the member's ID in hex, a space, and `quota` or `memory`.
  */

@@ -13,12 +13,6 @@ export interface FitSettings extends MemoryLimits {
   readonly valueCacheBytes: number
 }
 
-/** A follower's plan. */
-export interface RequestedCompaction extends FitCompaction {
-  /** Absent from release 0.8, which calls a compaction urgent as soon as history enters the reserve for requests. */
-  readonly sparesRecent?: boolean | undefined
-}
-
 /** Writes may be waiting, so a member that is down must not delay a compaction for long. */
 const timeoutMs = 500
 /** Only a revert's preview waits for this. */

@@ -24,7 +24,7 @@ import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
 import { quotaCost, rulesOf } from '../state/command-table.ts'
-import { type FitSettings, type RequestedCompaction, readFitSettings, requestCompaction } from './fit-calls.ts'
+import { type FitSettings, requestCompaction } from './fit-calls.ts'
 import { findRevertHazard } from './fit-hazard.ts'
 import {
   assertMayCompact,
@@ -38,7 +38,6 @@ import {
   urgentUsageMin,
 } from './fit-plan.ts'
 import { quotaShare, readPressure, readUsage, type Survey, type SurveyParts, surveyStore } from './fit-survey.ts'
-import { MemoryBudget } from './memory-budget.ts'
 import { type MemoryWaitParts, MemoryWaits } from './memory-waits.ts'
 import { disarmFraction, type SpaceQuota } from './space-quota.ts'
 import { WatchedRevisions } from './watched-revisions.ts'
@@ -89,7 +88,7 @@ export class FitCompactor {
   /** The write at the head of the admission queue, if it does not fit. */
   #demand: { readonly costBytes: number; readonly compactRevision: number; readonly atMs: number } | undefined
   #creditBytes = 0
-  #followerRequest: { readonly from: bigint; readonly compaction: RequestedCompaction } | undefined
+  #followerRequest: { readonly from: bigint; readonly compaction: FitCompaction } | undefined
   #last: { readonly survey: Survey; readonly usage: Usage; readonly atMs: number } | undefined
   /** When a compaction was first and last found urgent, by any member, since this leader's previous one. */
   #urgent: { readonly sinceMs: number; readonly lastMs: number } | undefined
@@ -193,7 +192,7 @@ export class FitCompactor {
     const request = this.#followerRequest
     this.#followerRequest = undefined
     if (request === undefined && !this.#needsSurvey()) return
-    this.#running = (request === undefined ? this.#surveyAndAct() : this.#compactFor(request.from, request.compaction))
+    this.#running = (request === undefined ? this.#surveyAndAct() : this.#compact(request.compaction, request.from))
       .catch(onFatal)
       .finally(() => {
         this.#running = undefined
@@ -206,7 +205,7 @@ export class FitCompactor {
   }
 
   /** Serves the peer call `compactToFit`. The follower repeats its request for as long as its plan is urgent. */
-  serveRequest(from: bigint, compaction: RequestedCompaction): { readonly isRefused: boolean } {
+  serveRequest(from: bigint, compaction: FitCompaction): { readonly isRefused: boolean } {
     if (this.#leading && this.isEnabled) this.#followerRequest = { from, compaction }
     this.tick()
     // A new leader may not have applied the origin's record yet, but the follower has.
@@ -287,20 +286,6 @@ export class FitCompactor {
       logger.debug('cannot ask the leader for a compaction', { error })
       return true
     }
-  }
-
-  async #compactFor(from: bigint, requested: RequestedCompaction): Promise<void> {
-    if (requested.limit === 'quota' || requested.sparesRecent === true) return this.#compact(requested, from)
-    // Release 0.8 asks for recent revisions although nothing may wait for them. It gets them only once its budget is full, and
-    // only as many as a plan of this release would remove for that budget.
-    if (!requested.isFull) return this.#compact({ ...requested, urgentRevision: undefined }, from)
-    const settings = await readFitSettings(this.#parts.peers, from)
-    if (typeof settings !== 'object') return
-    const budget = new MemoryBudget(settings, settings.valueCacheBytes)
-    const hasNoSpaceAlarm = this.#parts.machine.alarms.has(AlarmType.NOSPACE)
-    const options = { budget, hasNoSpaceAlarm, waitingShare: 0, requests: [] }
-    const compaction = (await surveyStore(this.#parts, options, this.#stop.signal))?.compaction
-    if (compaction !== undefined) await this.#compact(compaction, from)
   }
 
   /** @param from the member whose limit is near */

@@ -7,22 +7,15 @@ const billion = 1_000_000_000
 const restored = (skippedRevisions: number, backup = 50) => ({
   startRevision: backup + skippedRevisions,
   skippedRevisions,
-  oldestRevision: skippedRevisions > 0 ? backup + skippedRevisions : 1,
-  lastIndex: 1,
 })
-const unrecorded = (oldestRevision: number, lastIndex = 1) => ({ ...restored(0, 0), oldestRevision, lastIndex })
 
 for (const [situation, own, peer, differs] of [
   ['the same skip', restored(billion), restored(billion), false],
   ['no skip', restored(billion), restored(0), true],
-  ['a slightly larger skip, and has run since', restored(0), { ...restored(10), lastIndex: 900 }, true],
+  ['a slightly larger skip', restored(0), restored(10), true],
   ['the same skip from another backup', restored(billion), restored(billion, 49), false],
   ["the same start by etcdutl's bump", restored(billion), restored(0, billion + 50), false],
-  ['no record and the same skip', restored(billion), unrecorded(billion + 50), false],
-  ['no record and no skip', restored(billion), unrecorded(1), true],
-  ['no record and a skip that this member lacks', restored(0), unrecorded(billion + 50, 900), true],
-  ['no record and no skip, like this member', restored(0), unrecorded(1), false],
-  ['no record, and has compacted its many writes', restored(0), unrecorded(billion, billion), false],
+  ['no record of its start', restored(billion), restored(0, 0), false],
 ] as const) {
   test(`a restored member ${differs ? 'rejects' : 'accepts'} a peer that has ${situation}`, () => {
     assert.equal(hasOtherSkip(own, peer), differs)

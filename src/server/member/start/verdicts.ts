@@ -244,7 +244,7 @@ function describeOtherSkip({ differing, skippedRevisions }: StartFacts['hasSameS
   const peers = differing.map((id) => `member ${hexId(id)}`).join(' and ')
   const advice =
     'restore every member from the same file, with the same --bump-revision. Without that flag, keelsonctl skips ' +
-    'revisions, but etcdutl and release 0.8 do not. Keep the directories of members that have served clients'
+    'revisions, but etcdutl does not. Keep the directories of members that have served clients'
   return `this member's restore skipped ${skippedRevisions} revisions, and that of ${peers} skipped another number: ${advice}`
 }
 

@@ -1,7 +1,4 @@
-/**
- * Undoes a row of the Changes screen, whose filters may show only a part of the revision. A member of 0.8 does not mark such a
- * row as `partial`, so the revision is always read again.
- */
+/** Undoes a row of the Changes screen. Its filters may show only a part of the revision, so the revision is read again. */
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { formatQuantity } from '../formats/units.ts'

@@ -5,7 +5,7 @@ const doctor = 'Run keelsonctl doctor to find the cause.'
 const retry = 'Try again in a moment.'
 const logIn = 'Your session has expired or changed. Log in if the page asks you to, and try again.'
 const timedOut = `The request timed out. If it was a write, it may still take effect. ${doctor}`
-/** A member of 0.8 lacks some routes, and `keelsonctl console` can switch to such a member while the page is open. */
+/** A member of another release may lack a route, and `keelsonctl console` can switch to such a member while the page is open. */
 const otherRelease = 'This page comes from another release than the member that now serves it. Reload the page.'
 const staleList = 'It may have been changed by another user: check the current list.'
 

@@ -19,9 +19,8 @@ export async function writeAndConfirm(path: string, request: object, isDone: () 
   try {
     await etcdOnce(path, request)
   } catch (cause) {
-    if (wasDone) throw cause
-    if (mayHaveTakenEffect(cause)) unanswered.add(id)
-    // A member of 0.8 serves a request that the browser resends, so even a rejection can result from the write's own effect.
+    if (wasDone || !mayHaveTakenEffect(cause)) throw cause
+    unanswered.add(id)
     // If this read fails too, the write's error is the one to show.
     if (!(await isDone().catch(() => false))) throw explainFailure(cause)
   }
