@@ -60,7 +60,7 @@ export class ClientWrites {
       requestTimeoutMs,
       windowBytesMax: () => memory.budget.boundOf('writeWindow'),
       isBacklogged: () => consensus.applyBacklog > limits.applyBacklog.bound,
-      lacksRoom: (request, admittedBytes) => fit.mustWait(request, admittedBytes),
+      lacksRoom: (request, admittedBytes) => fit.writeWaits.mustWait(request, admittedBytes),
       propose: (request, call, finish, span) => this.#proposeAdmitted(request, call, finish, span),
     })
   }

@@ -4,8 +4,7 @@
  * The leader surveys its history once a limit is near, and proposes an ordinary compaction (`fit-plan.ts`). Two things keep a
  * burst from overtaking it:
  *
- * - A write that does not fit waits for admission instead of failing. It fails only after a survey that began later has found
- *   that the current values are the problem. Writes that other members have admitted can exceed the limit by their windows.
+ * - A write that does not fit waits for admission instead of failing (`write-waits.ts`).
  * - A follower that is nearly full surveys too, and sends its plan to the leader. It may have lower limits than the leader, or
  *   a large write waiting.
  *
@@ -17,13 +16,12 @@
 import { hexId } from '../../../base/bytes.ts'
 import { RequestError } from '../../../base/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
-import { type CommandRequest, type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
+import { type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
 import { countsAsNew } from '../../../state/cluster/fit-settings.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import { type CompactToFit, requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'
-import { quotaCost, rulesOf } from '../state/command-table.ts'
 import { type FitSettings, requestCompaction } from './fit-calls.ts'
 import { findRevertHazard } from './fit-hazard.ts'
 import {
@@ -39,8 +37,10 @@ import {
 } from './fit-plan.ts'
 import { quotaShare, readPressure, readUsage, type Survey, type SurveyParts, surveyStore } from './fit-survey.ts'
 import { type MemoryWaitParts, MemoryWaits } from './memory-waits.ts'
+import { RevisionAges } from './revision-ages.ts'
 import { disarmFraction, type SpaceQuota } from './space-quota.ts'
 import { WatchedRevisions } from './watched-revisions.ts'
+import { WriteWaits } from './write-waits.ts'
 
 /** False on a replica, which copies its source's compactions. */
 export function compactsToFit(
@@ -66,41 +66,38 @@ const resurveyUsage = 0.005
 const resurveyMs = 30_000
 /** The pause after a failed proposal, or after the leader has refused. */
 const retryMs = 1_000
-/**
- * The share of a limit that a member with waiting writes may admit after each compaction, even before its rows are deleted.
- * Members that delete faster would otherwise take all the freed space, every time.
- */
-const creditShare = 0.03
-/** A waiting write asks again on each tick, so an older demand belongs to a write that has gone. */
-const demandMs = 1_000
+/** A compaction that is found urgent again after this time starts a new grace period. */
+const urgencyEndsMs = 30_000
+/** The members have exchanged their records of the origin this long after a start. */
+const recordExchangeMs = 10_000
 
 export class FitCompactor {
   /** Metrics. The compactions that this member has proposed as leader. */
   readonly totals = { compactions: { quota: 0, memory: 0 } satisfies Record<FitLimit, number>, revisions: 0 }
   readonly watched: WatchedRevisions
+  readonly writeWaits: WriteWaits
   readonly memoryWaits: MemoryWaits
   readonly #parts: FitParts
   readonly #space: SpaceQuota
   readonly #stop = new AbortController()
+  readonly #ages = new RevisionAges(recentMs)
   /** True on a leader that may delete data. */
   #leading = false
   #running: Promise<void> | undefined
-  /** The write at the head of the admission queue, if it does not fit. */
-  #demand: { readonly costBytes: number; readonly compactRevision: number; readonly atMs: number } | undefined
-  #creditBytes = 0
   #followerRequest: { readonly from: bigint; readonly compaction: FitCompaction } | undefined
   #last: { readonly survey: Survey; readonly usage: Usage; readonly atMs: number } | undefined
   /** When a compaction was first and last found urgent, by any member, since this leader's previous one. */
   #urgent: { readonly sinceMs: number; readonly lastMs: number } | undefined
-  /** Oldest first. Only the first can be older than `recentMs`. */
-  readonly #samples: { readonly atMs: number; readonly revision: number }[] = []
   #retryAtMs = Number.NEGATIVE_INFINITY
-  #hasExplainedOff = false
+  /** Infinite once the member has explained why it keeps all history. */
+  #explainOffAtMs: number
 
   constructor(parts: FitParts, space: SpaceQuota) {
     this.#parts = parts
     this.#space = space
+    this.#explainOffAtMs = parts.clock.monotonicMs() + recordExchangeMs
     this.watched = new WatchedRevisions(parts)
+    this.writeWaits = new WriteWaits(parts, space, this)
     this.memoryWaits = new MemoryWaits(parts, () => this.#mayCompactForMemory)
   }
 
@@ -119,47 +116,10 @@ export class FitCompactor {
     return findRevertHazard(this.#parts, this.settings, forecast, pause)
   }
 
-  /** True while a write that does not fit waits for a compaction, and must not be rejected. */
-  get holdsWrites(): boolean {
-    const { alarms } = this.#parts.machine
-    if (!this.isEnabled || this.#space.isRaisingAlarm) return false
-    return !alarms.has(AlarmType.NOSPACE) && !alarms.has(AlarmType.CORRUPT)
-  }
-
   /** The fraction of the tighter limit that the current values take. 0 unless this leader is near a limit. */
   get currentValuesRatio(): number {
     const current = this.#leading && this.isEnabled ? this.#last?.survey.current : undefined
     return current === undefined ? 0 : Math.max(current.quota, current.memory)
-  }
-
-  /**
-   * True if the next write in the admission queue has to wait for room.
-   * @param admittedBytes of this member's writes that are not yet applied
-   */
-  mustWait(request: CommandRequest, admittedBytes: number): boolean {
-    if (!this.holdsWrites) return false
-    const { config, clock, machine, memory } = this.#parts
-    const { compactRevision } = machine.store
-    const previous = this.#demand
-    this.#demand = undefined
-    const costBytes = quotaCost(request) || Number(needsMemory(request) && memory.usage >= 1)
-    if (costBytes === 0) return false
-    if (!this.#space.isExceededBy(costBytes + admittedBytes)) {
-      this.#creditBytes = 0
-      return false
-    }
-    if (previous !== undefined && previous.compactRevision < compactRevision) {
-      const limitBytes = config.quotaBackendBytes > 0 ? config.quotaBackendBytes : Number.POSITIVE_INFINITY
-      this.#creditBytes = creditShare * Math.min(limitBytes, memory.budget.dataBytesMax)
-    }
-    if (this.#creditBytes > 0) {
-      this.#creditBytes -= costBytes
-      return false
-    }
-    if (!this.#space.isExceededBy(costBytes)) return true
-    this.#demand = { costBytes, compactRevision, atMs: clock.monotonicMs() }
-    if (previous === undefined) this.tick()
-    return true
   }
 
   get #mayCompactForMemory(): boolean {
@@ -214,20 +174,14 @@ export class FitCompactor {
     return { isRefused: !mayBeEnabled }
   }
 
-  get #waitingBytes(): number | undefined {
-    const demand = this.#demand
-    if (demand === undefined || this.#parts.clock.monotonicMs() - demand.atMs > demandMs) return undefined
-    return this.holdsWrites && this.#space.isExceededBy(demand.costBytes) ? demand.costBytes : undefined
-  }
-
   get #isSpaceShort(): boolean {
     const { quota, memory } = readUsage(this.#parts)
-    return Math.max(quota, memory) >= urgentUsageMin || this.#waitingBytes !== undefined
+    return Math.max(quota, memory) >= urgentUsageMin || this.writeWaits.waitingBytes !== undefined
   }
 
   #needsSurvey(): boolean {
     const { machine, clock } = this.#parts
-    if (this.#waitingBytes !== undefined || this.memoryWaits.needsSurvey) return true
+    if (this.writeWaits.waitingBytes !== undefined || this.memoryWaits.needsSurvey) return true
     const usage = readUsage(this.#parts)
     const pressure = readPressure(this.#parts)
     const highest = Math.max(usage.quota, usage.memory)
@@ -248,7 +202,7 @@ export class FitCompactor {
 
   async #surveyAndAct(): Promise<void> {
     const { config, machine, clock, memberId } = this.#parts
-    const waitingBytes = this.#waitingBytes
+    const waitingBytes = this.writeWaits.waitingBytes
     const demand = {
       waitingShare: quotaShare(config, waitingBytes ?? 0),
       hasNoSpaceAlarm: machine.alarms.has(AlarmType.NOSPACE),
@@ -264,7 +218,7 @@ export class FitCompactor {
     if (compaction !== undefined && this.#leading) return this.#compact(compaction, memberId)
     if (compaction !== undefined && (await this.#askLeader(compaction))) return
     if (compaction !== undefined) this.#retryAtMs = clock.monotonicMs() + retryMs
-    if (waitingBytes === undefined || this.#waitingBytes === undefined) return
+    if (waitingBytes === undefined || this.writeWaits.waitingBytes === undefined) return
     const limit = exhausted ?? 'quota'
     const cause =
       compaction === undefined
@@ -296,7 +250,8 @@ export class FitCompactor {
     if (compaction.usefulRevision <= store.compactRevision) return
     const graceMs = requestTimeoutMs(this.#parts.config.electionTimeoutMs) - graceMarginMs
     const spared: Spared = {
-      recent: this.#recentRevision,
+      // The ages of revisions from before this member's start are unknown, so they count as recent at first.
+      recent: this.#ages.findExpired(clock.monotonicMs()) ?? 0,
       isGraceOver: isUrgent && this.#noteUrgency() >= graceMs,
       watched: await this.watched.readAll(),
     }
@@ -341,31 +296,22 @@ export class FitCompactor {
   #noteUrgency(): number {
     const lastMs = this.#parts.clock.monotonicMs()
     const sinceMs =
-      this.#urgent !== undefined && lastMs - this.#urgent.lastMs < resurveyMs ? this.#urgent.sinceMs : lastMs
+      this.#urgent !== undefined && lastMs - this.#urgent.lastMs < urgencyEndsMs ? this.#urgent.sinceMs : lastMs
     this.#urgent = { sinceMs, lastMs }
     return lastMs - sinceMs
   }
 
-  /** The ages of revisions from before this member's start are unknown, so they count as recent at first. */
-  get #recentRevision(): number {
-    const [oldest] = this.#samples
-    return oldest !== undefined && this.#parts.clock.monotonicMs() - oldest.atMs >= recentMs ? oldest.revision : 0
-  }
-
   #sampleRevision(): void {
     const atMs = this.#parts.clock.monotonicMs()
-    const samples = this.#samples
-    if (atMs - (samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) < sampleMs) return
-    samples.push({ atMs, revision: this.#parts.machine.store.revision })
-    while (atMs - (samples[1]?.atMs ?? atMs) >= recentMs) samples.shift()
+    if (atMs - (this.#ages.samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) >= sampleMs)
+      this.#ages.add({ atMs, revision: this.#parts.machine.store.revision })
   }
 
   #explainOff(): void {
-    const { machine, logger } = this.#parts
+    const { machine, clock, logger } = this.#parts
     const { origin, replica } = machine.membership
-    // The first sample is older than the exchange of records that follows a start.
-    if (this.#hasExplainedOff || this.#samples.length < 2 || origin.id === '' || !acceptsWrites(replica)) return
-    this.#hasExplainedOff = true
+    if (clock.monotonicMs() < this.#explainOffAtMs || origin.id === '' || !acceptsWrites(replica)) return
+    this.#explainOffAtMs = Number.POSITIVE_INFINITY
     logger.info(
       '--compact-to-fit=if-new keeps all history, because this store is not known to have been founded empty, or to continue one that compacted to fit',
       {
@@ -373,11 +319,6 @@ export class FitCompactor {
       },
     )
   }
-}
-
-/** True for a command that the quota lets through, but a full memory budget may reject. */
-function needsMemory(request: CommandRequest): boolean {
-  return rulesOf(request).growth === 'memory' || request.case === 'deleteRange' || request.case === 'txn'
 }
 
 function percent(fraction: number): string {

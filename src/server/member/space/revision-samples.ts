@@ -14,6 +14,7 @@ import type { Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { stateNames } from '../data-files.ts'
+import { RevisionAges } from './revision-ages.ts'
 
 /** Limits the writes for a retention of a few seconds. */
 const saveIntervalMinMs = 1_000
@@ -30,8 +31,7 @@ export class RevisionSamples {
   readonly #options: RevisionSamplesOptions
   readonly #retentionMs: number
   readonly #path: string
-  /** Oldest first, in monotonic time. */
-  #samples: { readonly atMs: number; readonly revision: number }[] = []
+  readonly #ages: RevisionAges
   #savedMs = Number.NEGATIVE_INFINITY
   /** The load or save in progress. Never rejects. */
   #pending: Promise<void> | undefined
@@ -39,6 +39,7 @@ export class RevisionSamples {
   constructor(options: RevisionSamplesOptions, retentionMs: number) {
     this.#options = options
     this.#retentionMs = retentionMs
+    this.#ages = new RevisionAges(retentionMs)
     this.#path = join(options.directory, stateNames.revisionSamples)
   }
 
@@ -50,12 +51,10 @@ export class RevisionSamples {
 
   /** Samples the revision. Returns the newest revision that is at least as old as the retention, if any is known. */
   sample(): number | undefined {
-    const [atMs, revision] = [this.#options.clock.monotonicMs(), this.#options.revision()]
-    if (revision !== this.#samples.at(-1)?.revision) this.#samples.push({ atMs, revision })
-    const expired = this.#samples.findLastIndex((sample) => atMs - sample.atMs >= this.#retentionMs)
-    if (expired > 0) this.#samples.splice(0, expired)
+    const atMs = this.#options.clock.monotonicMs()
+    this.#ages.add({ atMs, revision: this.#options.revision() })
     if (atMs - this.#savedMs >= saveIntervalMinMs) this.#run('save', () => this.#save())
-    return expired < 0 ? undefined : this.#samples[0]?.revision
+    return this.#ages.findExpired(atMs)
   }
 
   async close(): Promise<void> {
@@ -89,16 +88,16 @@ export class RevisionSamples {
       atMs: startMs - ageMs,
       revision: Math.min(revision, startRevision),
     }))
-    this.#samples = [...earlier, ...this.#samples].filter(({ revision }, i, all) => revision !== all[i - 1]?.revision)
+    this.#ages.addEarlier(earlier)
   }
 
   async #save(): Promise<void> {
-    const newest = this.#samples.at(-1)
+    const newest = this.#ages.samples.at(-1)
     // An idle member stops writing once the file shows all of its history as expired.
     if (newest === undefined || this.#savedMs - newest.atMs >= this.#retentionMs) return
     const nowMs = this.#options.clock.monotonicMs()
     this.#savedMs = nowMs
-    const json = JSON.stringify(this.#samples.map(({ atMs, revision }) => [Math.floor(nowMs - atMs), revision]))
+    const json = JSON.stringify(this.#ages.samples.map(({ atMs, revision }) => [Math.floor(nowMs - atMs), revision]))
     await replaceFile(this.#options.files, this.#path, `${crc32c(Buffer.from(json))}\n${json}`)
   }
 }
