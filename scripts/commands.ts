@@ -88,7 +88,7 @@ const groups: Readonly<Record<string, Group>> = {
       coverage: [
         'node_modules/c8/bin/c8.js',
         'all tests, with a coverage report',
-        ...['--include', 'src/**', '--exclude-after-remap', 'node', 'test/run.mjs', '--all'],
+        ...['--include', 'src/**', '--exclude-after-remap', 'node', 'test/run.ts', '--all'],
       ],
     },
   },

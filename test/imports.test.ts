@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { findImports } from './support/find-imports.mjs'
+import { findImports } from './support/find-imports.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 

@@ -110,7 +110,7 @@ jobs:
           key: >-
             tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('test/**/go.mod', 'test/**/*.go', 'test/clients/**',
             'test/bench/sick-member/clients/drivers/*', 'test/bench/sick-member/clients/tools.ts',
-            'test/consumers/packages/*', 'test/k8s/plane/build.sh', 'test/run/stages.mjs', 'test/support/*releases.*') }}
+            'test/consumers/packages/*', 'test/k8s/plane/build.sh', 'test/run/stages.ts', 'test/support/*releases.*') }}
           restore-keys: tools-${{ matrix.stage }}-${{ steps.go.outputs.go-version }}-
       - run: .ci/run --install "$STAGE"
       # Saved before the tests run, so that a failed test does not discard the builds.

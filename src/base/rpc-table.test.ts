@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
-import { compiledUrl } from '../../test/support/compiled.mjs'
+import { compiledUrl } from '../../test/support/compiled.ts'
 import type { ServiceDefinition } from '../generated/runtime/service.ts'
 import { rpcTable } from './rpc-table.ts'
 

@@ -3,7 +3,7 @@
  * uses HTTP/2 differently: bandwidth-probing pings, window sizes, thousands of streams, long lists mixed with short
  * calls.
  *
- * Each test runs for one second. `LOAD_SECONDS=60 node test/run.mjs test/clients/load.test.ts` runs each for a minute.
+ * Each test runs for one second. `LOAD_SECONDS=60 node test/run.ts test/clients/load.test.ts` runs each for a minute.
  */
 
 import assert from 'node:assert/strict'

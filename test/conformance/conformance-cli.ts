@@ -49,7 +49,7 @@ async function random(seed: number, minutes: number): Promise<number> {
   return 1
 }
 
-const runner = fileURLToPath(new URL('../run.mjs', import.meta.url))
+const runner = fileURLToPath(new URL('../run.ts', import.meta.url))
 const places = positionals.length > 0 ? positionals : ['test/conformance']
 if (values.against !== undefined && !/^http:\/\/[^/]+\/?$/.test(values.against)) {
   console.error(`--against takes an address such as http://127.0.0.1:2379, not ${values.against}`)

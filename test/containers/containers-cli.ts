@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { projectRoot } from '../support/installation.ts'
-import { readResults, recordResult } from '../support/results.mjs'
+import { readResults, recordResult } from '../support/results.ts'
 import { type EnvironmentName, environments, loadKeelson, startEnvironment } from './kit/environments.ts'
 import { ImageStore } from './kit/images.ts'
 import { installPrograms, npmPackages } from './kit/programs.ts'
@@ -47,7 +47,7 @@ async function runScenarios(sandbox: Sandbox, files: readonly string[]): Promise
     'env',
     ...env,
     'node',
-    'test/run/files.mjs',
+    'test/run/files.ts',
     '--verbose',
     '1',
     `${scenarioLimitMs}`,

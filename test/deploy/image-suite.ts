@@ -119,7 +119,7 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
   }
 
   // One of the engine's tests starts a program from `.cache/tests`, which any run of the test runner brings up to date.
-  output(process.execPath, 'test/run.mjs', 'src/base/address.test.ts')
+  output(process.execPath, 'test/run.ts', 'src/base/address.test.ts')
   // The other suites use another build of this RocksDB release.
   const script = [
     'mount --rbind /dev "$0/dev" && mount --bind /proc "$0/proc" && mount --bind "$1" "$0/mnt"',

@@ -24,7 +24,7 @@ function runTests(): number {
   const form = process.argv.includes('--lean') ? [] : ['--full']
   const words = process.argv.slice(2).filter((word) => word !== '--lean')
   const places = words.every((word) => word.startsWith('-')) ? ['test/k8s'] : []
-  const { status } = spawnSync(process.execPath, ['test/run.mjs', ...form, ...places, ...words], {
+  const { status } = spawnSync(process.execPath, ['test/run.ts', ...form, ...places, ...words], {
     cwd: root,
     stdio: 'inherit',
   })

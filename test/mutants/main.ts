@@ -20,7 +20,7 @@ if (selected.length === 0) {
 }
 
 const tests = new Set(selected.map(({ test }) => test))
-if (spawnSync(process.execPath, ['test/run.mjs', '--full', ...tests], { cwd: root, stdio: 'inherit' }).status !== 0) {
+if (spawnSync(process.execPath, ['test/run.ts', '--full', ...tests], { cwd: root, stdio: 'inherit' }).status !== 0) {
   process.stderr.write('the tests fail without any mutant\n')
   process.exit(1)
 }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { compiledPath, compiledUrl, compileModule } from '../support/compiled.mjs'
+import { compiledPath, compiledUrl, compileModule } from '../support/compiled.ts'
 import { patchedSources, root } from '../support/patch.ts'
 import type { Mutant } from './mutate.ts'
 
@@ -9,7 +9,7 @@ const timeoutMs = 5 * 60_000
 
 /**
  * Runs the mutant's test file in a new process, up to the first failure, because a later test may hang.
- * `test/run.mjs` must have compiled the sources.
+ * `test/run.ts` must have compiled the sources.
  * @throws Error if the patch does not apply or compile, because any test would then fail
  */
 export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<'killed' | 'survived' | 'hung'> {

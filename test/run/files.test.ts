@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { root } from './sources.mjs'
+import { root } from './sources.ts'
 
 /** The child lives as long as the runner, which is its grandparent. */
 const holdPipes = `require('node:child_process').spawn(process.execPath, ['-e', 'setInterval(() => process.kill(' + process.ppid + ', 0), 100)'], { stdio: 'inherit' })`
@@ -18,7 +18,7 @@ test('a file that leaves a handle open, loops or leaves a child behind is killed
   const cwd = testDirectory(t)
   for (const [file, body] of Object.entries(hangs))
     writeFileSync(join(cwd, file), `require('node:test').test('one', () => { ${body} })`)
-  const args = [join(root, 'test/run/files.mjs'), '3', '1500', ...Object.keys(hangs)]
+  const args = [join(root, 'test/run/files.ts'), '3', '1500', ...Object.keys(hangs)]
   const options = { cwd, env: {}, encoding: 'utf8', timeout: 120_000, killSignal: 'SIGKILL' } as const
   const { status, stdout } = spawnSync(process.execPath, args, options)
   assert.equal(status, 1, stdout)

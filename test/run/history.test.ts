@@ -4,8 +4,8 @@ import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { describeRun, optionForFiles, pending, recordOutcome } from './history.mjs'
-import { root } from './sources.mjs'
+import { describeRun, optionForFiles, pending, recordOutcome } from './history.ts'
+import { root } from './sources.ts'
 
 const run = { commit: 'a', variant: 'v24' }
 
@@ -19,7 +19,7 @@ test('a run keeps the outcome of each file, and prints only a failed file in ful
   for (const [file, body] of Object.entries(bodies))
     writeFileSync(file, `import { test } from 'node:test'\ntest('one', (t) => { ${body} })`)
   const args = [
-    join(root, 'test/run/files.mjs'),
+    join(root, 'test/run/files.ts'),
     `--record=${JSON.stringify(run)}`,
     '1',
     '600000',

@@ -8,10 +8,10 @@ import { mutants as clusterMutants } from '../sim/cluster/mutants.ts'
 import { mutants as repairMutants } from '../sim/cluster/repair/mutants.ts'
 import { mutants as replicaMutants } from '../sim/replica/mutants.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { always, rows } from './changes.mjs'
-import { changedPaths, selectTests } from './selection.mjs'
-import { root, testFiles } from './sources.mjs'
-import { stageOf, stages } from './stages.mjs'
+import { always, rows } from './changes.ts'
+import { changedPaths, selectTests } from './selection.ts'
+import { root, testFiles } from './sources.ts'
+import { stageOf, stages } from './stages.ts'
 
 const everyChange = testFiles.filter((file) => !stages[stageOf(file)]?.nightly)
 
@@ -67,7 +67,7 @@ test('every process test and Kubernetes test belongs to a feature', () => {
 })
 
 test('an unlisted path selects all stages of every change, also next to a listed one', () => {
-  for (const path of ['package.json', 'new/file.ts', 'src/new/file.ts', 'src/base/fifo.ts', 'test/run/ci.mjs'])
+  for (const path of ['package.json', 'new/file.ts', 'src/new/file.ts', 'src/base/fifo.ts', 'test/run/ci.ts'])
     assert.deepEqual(selectTests(['SECURITY.md', path]), { needEverything: [path], files: everyChange, fullForm: [] })
 })
 

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { testDirectory } from '../support/temporary-directory.ts'
 
-const runner = fileURLToPath(new URL('files.mjs', import.meta.url))
+const runner = fileURLToPath(new URL('files.ts', import.meta.url))
 
 function runFile(t: TestContext, body: string, { file = 'a.mjs', CI = 'true' } = {}) {
   const cwd = testDirectory(t)

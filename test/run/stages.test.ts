@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { testDirectory } from '../support/temporary-directory.ts'
-import { hasVariants, root, testFiles } from './sources.mjs'
-import { stageOf, stages } from './stages.mjs'
+import { hasVariants, root, testFiles } from './sources.ts'
+import { stageOf, stages } from './stages.ts'
 
 test('every path in the table puts a test file into its stage', () => {
   const unused = Object.entries(stages).flatMap(([name, { tests = [] }]) =>
@@ -30,7 +30,7 @@ function runStages(t: TestContext, args: readonly string[], npmScript = '', PATH
   writeFileSync(join(PATH, 'node'), '#!/bin/sh\n', { mode: 0o755 })
   writeFileSync(join(PATH, 'npm'), `#!/bin/sh\necho "$*" >&2\n${npmScript}\n`, { mode: 0o755 })
   const options = { cwd: PATH, env: { PATH }, encoding: 'utf8' } as const
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'test/run/ci.mjs'), ...args], options)
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'test/run/ci.ts'), ...args], options)
   return { status, calls: stderr.trimEnd().split('\n'), lastLine: stdout.trimEnd().split('\n').at(-1) }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
-import { compiledPath } from '../support/compiled.mjs'
+import { compiledPath } from '../support/compiled.ts'
 
 const cases: readonly [command: string, status: number, output: RegExp][] = [
   ['main.ts --help', 0, /--seed SEED/],

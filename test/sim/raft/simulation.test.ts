@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { compiledPath } from '../../support/compiled.mjs'
+import { compiledPath } from '../../support/compiled.ts'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { type BrokenEarlyCommitRule, brokenEarlyCommitRules } from '../../support/raft/broken-early-commit-rules.ts'
 import { type BrokenRule, brokenRules } from '../../support/raft/broken-rules.ts'

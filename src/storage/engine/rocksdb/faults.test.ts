@@ -7,7 +7,7 @@ import { chmod, cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'no
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
-import { compiledPath } from '../../../../test/support/compiled.mjs'
+import { compiledPath } from '../../../../test/support/compiled.ts'
 import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { FailingSync } from '../../../../test/support/preload/failing-sync.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'

@@ -8,7 +8,19 @@
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { git } from './git.mjs'
+import { git } from './git.ts'
+
+export type Outcome = 'passed' | 'failed' | 'partial' | 'aborted'
+
+export interface Run {
+  readonly commit: string | undefined
+  readonly variant: string
+}
+
+interface RunRecord extends Run {
+  readonly name: string
+  readonly outcome: Outcome
+}
 
 const historyFile = '.cache/test-results.jsonl'
 export const rerunOptions = ['--resume', '--failed']
@@ -17,8 +29,9 @@ const variantVariable =
   /^(SEEDS?|CRASH_ROUNDS|ENDS|EVERY_STEP|REPLICA_STEPS|LOAD_SECONDS|TEST_FULL_FORM|KEELSON_(PREVIOUS|WALK|CONFORMANCE_.*))$/
 
 /** The commit, followed by a digest of any uncommitted changes. Undefined outside a git checkout. */
-function describeSources() {
-  const [head, status] = [git(['rev-parse', 'HEAD']), git(['status', '--porcelain', '-z', '--no-renames', '-uall'])]
+function describeSources(): string | undefined {
+  const head = git(['rev-parse', 'HEAD'])
+  const status = git(['status', '--porcelain', '-z', '--no-renames', '-uall'])
   if (head.status !== 0 || status.status !== 0) return undefined
   const paths = status.stdout
     .split('\0')
@@ -35,13 +48,13 @@ function describeSources() {
 }
 
 /** What the results of a run are valid for. Call it before the run starts. */
-export function describeRun() {
+export function describeRun(): Run {
   const variables = Object.entries(process.env).filter(([name]) => variantVariable.test(name))
   const variant = [process.version, ...variables.map((pair) => pair.join('=')).sort()].join(' ')
   return { commit: describeSources(), variant }
 }
 
-export function recordOutcome(run, name, outcome, seconds) {
+export function recordOutcome(run: Run, name: string, outcome: Outcome, seconds: number): void {
   const record = { name, outcome, seconds: Number(seconds.toFixed(1)), ...run, time: new Date().toISOString() }
   mkdirSync(dirname(historyFile), { recursive: true })
   // The leading newline separates the record from a line that a crash has cut short.
@@ -49,14 +62,14 @@ export function recordOutcome(run, name, outcome, seconds) {
 }
 
 /** The last record of each name that has the variant of `run`. */
-function readLastRecords(run) {
+function readLastRecords(run: Run): Map<string, RunRecord> {
   const lines = existsSync(historyFile) ? readFileSync(historyFile, 'utf8').split('\n') : []
-  const records = lines.filter((line) => line.endsWith('Z"}')).map((line) => JSON.parse(line))
+  const records = lines.filter((line) => line.endsWith('Z"}')).map((line): RunRecord => JSON.parse(line))
   return new Map(records.filter(({ variant }) => variant === run.variant).map((record) => [record.name, record]))
 }
 
 /** Returns the `names` that must run. `option` is one of `rerunOptions`, or undefined for an ordinary run. */
-export function pending(run, option, names) {
+export function pending(run: Run, option: string | undefined, names: readonly string[]): readonly string[] {
   if (option === undefined) return names
   const last = readLastRecords(run)
   return names.filter((name) => {
@@ -67,6 +80,6 @@ export function pending(run, option, names) {
 }
 
 /** The option for the test files of a command. An aborted command has no failed file, so with `--failed` it would run no test. */
-export function optionForFiles(run, option, command) {
+export function optionForFiles(run: Run, option: string | undefined, command: string): string | undefined {
   return option === '--failed' && readLastRecords(run).get(command)?.outcome === 'aborted' ? '--resume' : option
 }

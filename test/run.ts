@@ -1,10 +1,10 @@
 /**
- * Runs the tests of the stage `quick`, which need only Node.js. `--stage=A,B` selects other stages of `run/stages.mjs`, and `--all`
+ * Runs the tests of the stage `quick`, which need only Node.js. `--stage=A,B` selects other stages of `run/stages.ts`, and `--all`
  * selects every test. Directories and files select the tests below them: `npm test -- src/consensus/raft` runs one module. Other
  * options go to Node's test runner (`--test-name-pattern ...`).
  *
  * `--full` runs the full form of the selected files, or alone of all files that use `support/full-form.ts`.
- * `--verbose` prints every test, as a run of a single file does. `run/history.mjs` describes `--resume` and `--failed`.
+ * `--verbose` prints every test, as a run of a single file does. `run/history.ts` describes `--resume` and `--failed`.
  *
  * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
  * `--test-concurrency=N` overrides the number.
@@ -16,36 +16,37 @@ import { spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, relative, resolve, sep } from 'node:path'
-import { compile } from './run/compile.mjs'
-import { describeRun, pending, rerunOptions } from './run/history.mjs'
-import { hasVariants, root, sourceFiles, testFiles } from './run/sources.mjs'
-import { firstStage, stageOf, stages } from './run/stages.mjs'
-import { compiledPath } from './support/compiled.mjs'
+import { compile } from './run/compile.ts'
+import { describeRun, pending, rerunOptions } from './run/history.ts'
+import { hasVariants, root, sourceFiles, testFiles } from './run/sources.ts'
+import { firstStage, stageOf, stages } from './run/stages.ts'
+import { compiledPath } from './support/compiled.ts'
 
 /** The most resource-intensive tests, in descending order. */
 const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
 
-const isOwnOption = (word) => /^--(all$|full$|verbose$|stage=)/.test(word) || rerunOptions.includes(word)
+const isOwnOption = (word: string): boolean =>
+  /^--(all$|full$|verbose$|stage=)/.test(word) || rerunOptions.includes(word)
 const options = process.argv.slice(2).filter((word) => word.startsWith('-') && !isOwnOption(word))
 const places = process.argv.slice(2).filter((word) => !word.startsWith('-'))
 if (process.argv.includes('--full')) {
-  process.env.TEST_FULL_FORM = '1'
+  process.env['TEST_FULL_FORM'] = '1'
   if (places.length === 0 && !process.argv.some((word) => /^--(all$|stage=)/.test(word)))
     places.push(...testFiles.filter(hasVariants))
 }
 
 /** Returns the value of the last `--name=N` option. */
-function numberOf(name, otherwise) {
+function numberOf(name: string, otherwise: number): number {
   const word = options.findLast((option) => option.startsWith(`${name}=`))
   return word === undefined ? otherwise : Number(word.slice(name.length + 1))
 }
 
-function turnOf(file) {
+function turnOf(file: string): number {
   const turn = first.findIndex((place) => file.startsWith(`${place}/`))
   return turn === -1 ? first.length : turn
 }
 
-function testsBelow(place) {
+function testsBelow(place: string): string[] {
   const path = resolve(root, place)
   if (!existsSync(path)) {
     console.error(`no such file or folder: ${place}`)
@@ -56,9 +57,9 @@ function testsBelow(place) {
 }
 
 /** The stages whose tests run. */
-function selectStages() {
-  const withTests = Object.keys(stages).filter((name) => stages[name].tests !== undefined)
-  const named = process.argv.flatMap((word) => /^--stage=(.*)/.exec(word)?.[1].split(',') ?? [])
+function selectStages(): string[] {
+  const withTests = Object.keys(stages).filter((name) => stages[name]?.tests !== undefined)
+  const named = process.argv.flatMap((word) => /^--stage=(.*)/.exec(word)?.[1]?.split(',') ?? [])
   const unknown = named.find((name) => !withTests.includes(name))
   if (unknown !== undefined) {
     console.error(`no test files belong to a stage "${unknown}": use ${withTests.join(', ')}`)
@@ -101,10 +102,13 @@ const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|
 if (options.some((option) => option.startsWith('--test-name-pattern')))
   options.push('--test-name-pattern=\\.test\\.js$')
 const words = [
-  ...[...options, 'test/run/files.mjs'],
+  ...options,
+  'test/run/files.ts',
   ...(process.argv.includes('--verbose') || found.length === 1 ? ['--verbose'] : []),
   ...(isFiltered ? [] : [`--record=${JSON.stringify(run)}`]),
-  ...[atOnce, timeoutMs, ...files.map((file) => (sourceFiles.includes(file) ? compiledPath(file) : file))],
+  String(atOnce),
+  String(timeoutMs),
+  ...files.map((file) => (sourceFiles.includes(file) ? compiledPath(file) : file)),
 ]
 const child = spawn(process.execPath, words, {
   stdio: 'inherit',

@@ -1,12 +1,31 @@
-/** The stages of `.ci/run`: what each runs, and what it needs. `stages.d.mts` describes the fields. */
+/** The stages of `.ci/run`: what each runs, and what it needs. */
+import assert from 'node:assert/strict'
 import { sep } from 'node:path'
+
+export interface Stage {
+  readonly summary: string
+  /** Runs with `.ci/run nightly`, and not for every change. */
+  readonly nightly?: true
+  /** Runs on the image's RocksDB, and needs the tools of the stage `engine`. Only a nightly stage has the work tree to itself. */
+  readonly usesImageEngine?: true
+  /** The starts of the paths of the stage's test files. */
+  readonly tests?: readonly string[]
+  /** Arguments of `npm run`, one string for each command. They run before the test files. */
+  readonly commands?: readonly string[]
+  /** Arguments of `npm run tools`, one string for each call. */
+  readonly tools?: readonly string[]
+  /** Other stages whose tools and packages this stage needs. */
+  readonly toolsOf?: readonly string[]
+  /** Programs that must be on the PATH, or absolute paths of files, each with its Debian package. */
+  readonly packages?: Readonly<Record<string, string>>
+}
 
 /** The stage whose tests plain `npm test` runs. It needs only Node.js, and no root. */
 export const firstStage = 'quick'
 
 const controlPlane = { tools: ['etcd', 'helm', 'kubernetes'], packages: { ip: 'iproute2', curl: 'curl' } }
 
-export const stages = {
+export const stages: Readonly<Record<string, Stage>> = {
   quick: {
     summary: 'lint, types and `npm test`',
     commands: ['lint'],
@@ -318,12 +337,16 @@ export const stages = {
   },
 }
 
+export function stageNamed(name: string): Stage {
+  return stages[name] ?? assert.fail(`there is no stage ${name}`)
+}
+
 const longestFirst = Object.entries(stages)
   .flatMap(([name, { tests = [] }]) => tests.map((start) => ({ name, start })))
   .sort((a, b) => b.start.length - a.start.length)
 
 /** The one stage of a test file, given its path from the repository root. The longest match decides. */
-export function stageOf(file) {
+export function stageOf(file: string): string {
   const path = file.replaceAll(sep, '/')
   return longestFirst.find(({ start }) => path.startsWith(start))?.name ?? firstStage
 }

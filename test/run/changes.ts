@@ -2,19 +2,27 @@
  * What a change needs, for `.ci/run changed`. Imports alone cannot decide that, because process tests start the whole server.
  *
  * A changed file selects every row that lists the start of its path. A file without a row selects all stages of every change.
- * `selection.mjs` adds the tests near the file. A row has these fields:
- *
- * - `features`: directories of `test/e2e`
- * - `tests`: the starts of other paths. A nightly file runs only if its whole path is given.
- * - `full`: like `tests`, but in the full form
- * - `kubernetes`: the starts of paths in `test/k8s`, which run in the full form
- * - `everything`: all stages of every change
+ * `selection.ts` adds the tests near the file.
  */
-const below = (directory, ...names) => names.map((name) => `${directory}/${name}`)
-const commands = (...names) => below('src/tools/keelsonctl', ...names)
-const guides = (...names) => below('docs/guides', ...names)
-const templates = (...names) => below('helm/keelson/templates', ...names)
-const controller = (...names) => below('src/kubernetes/controller', ...names)
+export interface Row {
+  readonly paths: readonly string[]
+  /** Directories of `test/e2e`. */
+  readonly features?: readonly string[]
+  /** The starts of other paths. A nightly file runs only if its whole path is given. */
+  readonly tests?: readonly string[]
+  /** Like `tests`, but in the full form. */
+  readonly full?: readonly string[]
+  /** The starts of paths in `test/k8s`, which run in the full form. */
+  readonly kubernetes?: readonly string[]
+  /** All stages of every change. */
+  readonly everything?: true
+}
+
+const below = (directory: string, ...names: string[]): string[] => names.map((name) => `${directory}/${name}`)
+const commands = (...names: string[]) => below('src/tools/keelsonctl', ...names)
+const guides = (...names: string[]) => below('docs/guides', ...names)
+const templates = (...names: string[]) => below('helm/keelson/templates', ...names)
+const controller = (...names: string[]) => below('src/kubernetes/controller', ...names)
 
 /** These files check the whole tree, so any change can break them. */
 export const always = [
@@ -24,7 +32,7 @@ export const always = [
   'test/run/selection.test.ts',
 ]
 
-export const rows = [
+export const rows: readonly Row[] = [
   // The core
   {
     paths: below('src', 'consensus/', 'state/', 'storage/', 'server/member/', 'server/regions/'),

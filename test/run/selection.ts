@@ -1,20 +1,36 @@
-/** Finds the changed files, and applies the table of `changes.mjs` to them. */
+/** Finds the changed files, and applies the table of `changes.ts` to them. */
 import { dirname } from 'node:path'
-import { findImports } from '../support/find-imports.mjs'
-import { always, rows } from './changes.mjs'
-import { git } from './git.mjs'
-import { hasVariants, root, sourceFiles, testFiles } from './sources.mjs'
-import { stageOf, stages } from './stages.mjs'
+import { findImports } from '../support/find-imports.ts'
+import { always, type Row, rows } from './changes.ts'
+import { git } from './git.ts'
+import { hasVariants, root, sourceFiles, testFiles } from './sources.ts'
+import { stageOf, stages } from './stages.ts'
 
-const everyChange = testFiles.filter((file) => !stages[stageOf(file)].nightly)
+export interface Selection {
+  /** The changed paths that need all stages of every change. */
+  readonly needEverything: readonly string[]
+  readonly files: readonly string[]
+  /** Files that run in the full form. They are not in `files`. */
+  readonly fullForm: readonly string[]
+}
+
+/** What one changed file needs. */
+interface Needs {
+  readonly everything?: boolean
+  readonly files?: readonly string[]
+  /** The starts of the paths that run in the full form. */
+  readonly full?: readonly string[]
+}
+
+const everyChange = testFiles.filter((file) => !stages[stageOf(file)]?.nightly)
 
 /**
  * The files that differ from the commit at which HEAD left `base`, committed or not. A renamed file counts under both names.
  * @param base by default `origin/main`, or `main` in a repository without that branch
  */
-export function changedPaths(base, cwd = root) {
+export function changedPaths(base: string | undefined, cwd = root): { base: string; paths: string[] } {
   const name = base ?? (git(['rev-parse', '--verify', 'origin/main'], cwd).status === 0 ? 'origin/main' : 'main')
-  const output = (...args) => {
+  const output = (...args: string[]): string => {
     const { status, stdout, stderr, error } = git(args, cwd)
     if (status === 0) return stdout
     const cause = error?.message ?? (stderr.trim() || 'no common ancestor')
@@ -29,10 +45,10 @@ export function changedPaths(base, cwd = root) {
   return { base: name, paths: listing.split('\0').slice(0, -1).sort() }
 }
 
-const imports = (file, path) => findImports(file).includes(path)
+const imports = (file: string, path: string): boolean => findImports(file).includes(path)
 
 /** The test files that import a helper, directly or through other helpers. */
-function testsUsing(helper) {
+function testsUsing(helper: string): string[] {
   const users = new Set([helper])
   for (const path of users) for (const file of sourceFiles) if (imports(file, path)) users.add(file)
   return testFiles.filter((file) => users.has(file))
@@ -42,24 +58,23 @@ function testsUsing(helper) {
  * The tests of the file's module or test directory, and the unit tests that import the file. Process tests that import it do not
  * count, because many of them use sources only as tools.
  */
-function testsNear(path) {
+function testsNear(path: string): string[] {
   const [directory] = /^(?:src\/[^/]+|test\/e2e|src|test)\/[^/]+\//.exec(path) ?? []
   if (directory === undefined) return []
   return everyChange.filter((file) => file.startsWith(directory) || (file.startsWith('src/') && imports(file, path)))
 }
 
-function hasFullForm(file) {
+function hasFullForm(file: string): boolean {
   return file.startsWith('test/k8s/') || hasVariants(file)
 }
 
-function testsOf({ features = [], tests = [] }) {
+function testsOf({ features = [], tests = [] }: Pick<Row, 'features' | 'tests'>): string[] {
   return [...features.map((name) => `test/e2e/${name}/`), ...tests].flatMap((start) =>
     testFiles.includes(start) ? [start] : everyChange.filter((file) => file.startsWith(start)),
   )
 }
 
-/** Returns what one changed file needs. */
-function needsOf(path) {
+function needsOf(path: string): Needs {
   if (testFiles.includes(path)) return hasFullForm(path) ? { full: [path] } : { files: [path] }
   if (path.endsWith('.test.ts')) return {}
   if (/^(src|test)\/(.*\/)?README\.md$/.test(path)) return {}
@@ -68,7 +83,7 @@ function needsOf(path) {
   const users = path.startsWith('test/') && matching.length > 0 ? testsUsing(path) : []
   const directUsers = path.startsWith('test/') ? testFiles.filter((file) => imports(file, path)) : []
   const siblings = path.startsWith('src/') ? everyChange.filter((file) => dirname(file) === dirname(path)) : []
-  const listedFull = matching.flatMap(({ full }) => testsOf({ tests: full }))
+  const listedFull = matching.flatMap(({ full = [] }) => testsOf({ tests: full }))
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
     files: [...testsNear(path), ...users, ...directUsers, ...listedFull, ...matching.flatMap(testsOf)],
@@ -79,9 +94,9 @@ function needsOf(path) {
   }
 }
 
-export function selectTests(paths) {
+export function selectTests(paths: readonly string[]): Selection {
   const needs = paths.map(needsOf)
-  const needEverything = paths.filter((_, i) => needs[i].everything)
+  const needEverything = paths.filter((_, i) => needs[i]?.everything)
   const wanted = new Set([
     ...(needEverything.length > 0 ? everyChange : always),
     ...needs.flatMap(({ files = [] }) => files),
@@ -91,7 +106,7 @@ export function selectTests(paths) {
   return { needEverything, files: testFiles.filter((file) => wanted.has(file) && !fullForm.includes(file)), fullForm }
 }
 
-export function describeSelection({ needEverything, files, fullForm }) {
+export function describeSelection({ needEverything, files, fullForm }: Selection): string {
   const [first] = needEverything
   const lines = [
     'lint and types',

@@ -4,20 +4,22 @@
  *
  * Arguments: the concurrency, how long a file may go without progress, and the files, heaviest first. Files are taken from both ends of
  * the list, so that the heavy ones neither all run at once nor are left until the end. `--verbose` prints the
- * output of every file. `--record=RUN` keeps the outcomes, where RUN is the JSON of `describeRun` in `history.mjs`.
+ * output of every file. `--record=RUN` keeps the outcomes, where RUN is the JSON of `describeRun` in `history.ts`.
  *
- * With `CI=true`, a skip that `skips.mjs` does not allow counts as a failure.
+ * With `CI=true`, a skip that `skips.ts` does not allow counts as a failure.
  */
+import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { resolve } from 'node:path'
-import { run } from 'node:test'
+import { type EventData, run } from 'node:test'
 import { spec as Spec } from 'node:test/reporters'
 import { inspect, parseArgs } from 'node:util'
-import { mapPositions, sourcePath } from '../support/compiled.mjs'
-import { describeSkips, recordResult } from '../support/results.mjs'
-import { recordOutcome } from './history.mjs'
-import { isAllowedSkip, skipReason } from './skips.mjs'
+import { mapPositions, sourcePath } from '../support/compiled.ts'
+import { describeSkips, recordResult } from '../support/results.ts'
+import { type Outcome, recordOutcome } from './history.ts'
+import { isAllowedSkip, type Skip, skipReason } from './skips.ts'
+import { stageOf } from './stages.ts'
 
 const longestShown = 10
 /** How much of each error `.ci/run` repeats before its summary. */
@@ -31,23 +33,24 @@ const { values: options, positionals } = parseArgs({
   allowPositionals: true,
 })
 const [atOnce, timeoutMs, ...files] = positionals
-const isStrict = process.env.CI === 'true'
+const isStrict = process.env['CI'] === 'true'
 const startMs = performance.now()
-const sums = new Map()
-const took = []
-const failures = []
-const skips = []
+const sums = new Map<string, number>()
+const took: { readonly file: string; readonly seconds: number }[] = []
+const failures: string[] = []
+const skips: Skip[] = []
 const report = new Spec()
 report.on('data', (text) => process.stdout.write(mapPositions(String(text))))
 
-const children = new Set()
-subscribe('child_process', ({ process: child }) => {
+const children = new Set<ChildProcess>()
+subscribe('child_process', (message) => {
+  const { process: child } = message as { process: ChildProcess }
   children.add(child)
   child.once('close', () => children.delete(child))
 })
 
 /** Node.js applies the timeout to each test, so it ends neither a file that leaves a handle open nor an endless loop. */
-function killHungFile(path) {
+function killHungFile(path: string): void {
   for (const child of children) {
     if (!child.spawnargs.some((word) => resolve(word) === resolve(path))) continue
     const message = `${sourcePath(path)}: killed, because no test has passed in ${timeoutMs} ms. It hangs, or has left a handle open`
@@ -56,14 +59,14 @@ function killHungFile(path) {
     child.kill('SIGKILL')
     // The file's own children may hold its pipes open.
     child.once('exit', () => {
-      for (const pipe of [child.stdout, child.stderr]) pipe.destroy()
+      for (const pipe of [child.stdout, child.stderr]) pipe?.destroy()
     })
   }
 }
 
-function recordFailure(file, { name, details: { error } }) {
+function recordFailure(file: string, { name, details: { error } }: EventData.TestFail): void {
   process.exitCode = 1
-  if (error.failureType === 'subtestsFailed') return
+  if (Reflect.get(error, 'failureType') === 'subtestsFailed') return
   // A member's first log line lists all its flags, and would leave no room for the lines that explain the failure.
   const lines = mapPositions(inspect(error.cause ?? error)).split('\n')
   const text = lines.map((line) => line.slice(0, lineChars)).join('\n')
@@ -73,11 +76,11 @@ function recordFailure(file, { name, details: { error } }) {
   )
 }
 
-async function runFile(path) {
+async function runFile(path: string): Promise<void> {
   const file = sourcePath(path)
   const beginMs = performance.now()
   const events = []
-  const counts = { tests: 0, pass: 0 }
+  const counts: Record<string, number> = { tests: 0, pass: 0 }
   let hasFailed = false
   // The margin lets a test that hangs fail first, by its own name.
   const watchdog = setTimeout(killHungFile, 1.05 * Number(timeoutMs), path)
@@ -102,20 +105,20 @@ async function runFile(path) {
   const ownSkips = skips.filter((skip) => skip.file === file)
   const outcome = outcomeOf(hasFailed, ownSkips)
   if (options.record !== undefined) recordOutcome(JSON.parse(options.record), file, outcome, seconds)
-  const tally = `${counts.pass} passed${ownSkips.length > 0 ? `, ${ownSkips.length} skipped` : ''}`
+  const tally = `${counts['pass']} passed${ownSkips.length > 0 ? `, ${ownSkips.length} skipped` : ''}`
   const message = `${outcome === 'failed' ? '✖' : '✔'} ${file} (${tally}, ${seconds.toFixed(1)} s)\n`
   report.write({ type: 'test:stdout', data: { message } })
   if (options.verbose || outcome === 'failed') for (const event of events) report.write(event)
 }
 
-function outcomeOf(hasFailed, ownSkips) {
+function outcomeOf(hasFailed: boolean, ownSkips: readonly Skip[]): Outcome {
   if (hasFailed) return 'failed'
   if (ownSkips.every(isAllowedSkip)) return 'passed'
   return isStrict ? 'failed' : 'partial'
 }
 
 /** Half of the lanes take files from the front of the list, the others from the back. */
-async function runLane(_, lane) {
+async function runLane(_: unknown, lane: number): Promise<void> {
   const take = () => (lane % 2 === 0 ? waiting.shift() : waiting.pop())
   for (let file = take(); file !== undefined; file = take()) await runFile(file)
 }
@@ -131,17 +134,19 @@ if (files.length > longestShown) {
   console.log(`\n\nlongest: ${longest.map(({ file, seconds }) => `${file} ${seconds.toFixed(0)} s`).join(', ')}`)
 }
 
-const describeSkip = ({ file, name, reason }) => `${file}: ${name} (${reason})`
+const describeSkip = ({ file, name, reason }: Skip): string => `${file}: ${name} (${reason})`
 const rejected = isStrict ? skips.filter((skip) => !isAllowedSkip(skip)) : []
 for (const skip of rejected) {
-  const message = `skipped, but not listed in test/run/skips.mjs: ${describeSkip(skip)}`
+  const message = `skipped, but not listed in test/run/skips.ts: ${describeSkip(skip)}`
   console.log(`✖ ${message}`)
   failures.push(message)
   process.exitCode = 1
 }
 const skipped = skips.filter((skip) => !rejected.includes(skip)).map(({ reason }) => reason)
 for (const line of describeSkips(skipped)) console.log(line)
-recordResult({ passed: sums.get('pass') ?? 0, failures, skipped })
+const fileSeconds: Record<string, number> = {}
+for (const { file, seconds } of took) fileSeconds[stageOf(file)] = (fileSeconds[stageOf(file)] ?? 0) + seconds
+recordResult({ passed: sums.get('pass') ?? 0, failures, skipped, fileSeconds })
 
 sums.set('fail', (sums.get('fail') ?? 0) + rejected.length)
 // Node.js does not count skipped suites.

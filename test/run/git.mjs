@@ -1,6 +1,0 @@
-import { spawnSync } from 'node:child_process'
-
-/** Runs git, and returns its status and all of its output. */
-export function git(args, cwd = process.cwd()) {
-  return spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: Number.POSITIVE_INFINITY })
-}

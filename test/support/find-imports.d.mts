@@ -1,1 +1,0 @@
-export function findImports(file: string): readonly string[]
