@@ -49,8 +49,9 @@ RUN apt-get update \
  && apt-get install --yes --no-install-recommends librocksdb9.10 tini \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=packages /opt/keelson /opt/keelson
-# Fails the build if RocksDB does not load on the target platform.
-RUN node /opt/keelson/deploy/rocksdb/prepare.mjs
+# Fails the build if a cached base image has a Node.js that is too old, or if RocksDB does not load on the target platform.
+RUN node /opt/keelson/dist/cli/keelson.js --version \
+ && node /opt/keelson/deploy/rocksdb/prepare.mjs
 # A code cache fits only the Node.js that made it, so this step runs in the final stage, under emulation if necessary.
 RUN node /opt/keelson/deploy/train-code-caches.mjs \
  && chmod 0644 /opt/keelson/dist/programs/*.cache

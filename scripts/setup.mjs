@@ -12,6 +12,9 @@ if (Number.parseInt(process.versions.node, 10) < 26) {
   console.error(`keelson needs Node.js 26; this is ${process.version}. Install it and try again.`)
   process.exit(1)
 }
+// The full check is in TypeScript, which an older release line may be unable to load.
+const { requireSupportedNode } = await import('../src/platform/process/require-node.ts')
+requireSupportedNode('keelson')
 
 function run(command, args) {
   const { status, error } = spawnSync(command, args, {

@@ -3,10 +3,12 @@
 import '../platform/process/process-defaults.ts'
 import { hostname } from 'node:os'
 import { readIfExists } from '../platform/io/text-file.ts'
+import { requireSupportedNode } from '../platform/process/require-node.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
 import { createLogger } from '../platform/telemetry/log.ts'
 import { parseControllerArgs } from '../server/config/controller-config.ts'
 
+requireSupportedNode('keelson-controller')
 requireUtf8Arguments([], 2)
 /** Exists only inside a pod. */
 const namespaceFile = '/var/run/secrets/kubernetes.io/serviceaccount/namespace'

@@ -23,16 +23,28 @@ test('the image uses the tested release line', () => {
   assert.ok(read('deploy/Dockerfile').includes(`\nARG NODE=${Number.parseInt(mainRelease.node, 10)}\n`))
 })
 
-for (const program of ['scripts/setup.mjs', 'dist/cli/keelson.js', 'dist/cli/keelsonctl.js']) {
-  test(`${program} rejects the release line before the tested one, and names the tested one`, () => {
-    const major = Number.parseInt(mainRelease.node, 10)
-    const pretend = `Object.defineProperty(process.versions, 'node', { value: '${major - 1}.9.0' })`
-    const { status, stderr } = spawnSync(
-      process.execPath,
-      ['--import', `data:text/javascript,${pretend}`, pathOf(program), '--version'],
-      { encoding: 'utf8' },
-    )
+function runOn(version: string, program: string): { readonly status: number | null; readonly stderr: string } {
+  const pretend = `Object.defineProperty(process.versions, 'node', { value: '${version}' })`
+  const args = ['--import', `data:text/javascript,${pretend}`, pathOf(program), '--help']
+  return spawnSync(process.execPath, args, { encoding: 'utf8' })
+}
+
+const programs = Object.values((JSON.parse(read('package.json')) as { bin: Record<string, string> }).bin)
+
+for (const program of ['scripts/setup.mjs', ...programs]) {
+  test(`${program} rejects a release that hides headers, and names the tested one`, () => {
+    const { status, stderr } = runOn('26.5.0', program)
     assert.equal(status, 1)
-    assert.match(stderr, new RegExp(`needs Node.js ${major}\\b`))
+    assert.ok(stderr.includes('needs Node.js 26.5.1') && stderr.includes(`install Node.js ${mainRelease.node}`), stderr)
   })
 }
+
+test('a program runs on a release before the tested one, with a warning', () => {
+  const { status, stderr } = runOn('26.5.1', 'dist/cli/keelsonctl.js')
+  assert.equal(status, 0)
+  assert.ok(stderr.startsWith(`Warning: keelsonctl is tested with Node.js ${mainRelease.node}`), stderr)
+})
+
+test('the setup rejects an older release line before it loads TypeScript', () => {
+  assert.match(runOn('24.9.0', 'scripts/setup.mjs').stderr, /^keelson needs Node.js 26\b/)
+})

@@ -6,6 +6,7 @@
 import { availableParallelism } from 'node:os'
 import { assert } from '../../base/assert.ts'
 import { restartArgv0 } from '../../platform/process/process-name.ts'
+import { restartedVariable } from '../../platform/process/restart-variable.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/space/memory-budget.ts'
@@ -18,9 +19,6 @@ import { chooseProfile } from './runtime-profile.ts'
  * them, so on a small machine they would take the processors from the main thread for tens of milliseconds.
  */
 const v8ThreadsDefault = 4
-
-/** Holds the ID of a process that has restarted itself. The prefix `KEELSON_` would make the variable a flag. */
-const restartedVariable = '_KEELSON_RESTARTED'
 
 export interface StartupSettings {
   readonly nodeOptions: readonly string[]

@@ -121,6 +121,6 @@ test('the programs refuse an older Node.js, and name the one that they need', ()
       encoding: 'utf8',
     })
     assert.equal(status, 1)
-    assert.match(stderr, /^Error: keelson(ctl)? needs Node\.js 26, but .* is 24\.24\.0: install/)
+    assert.match(stderr, /^Error: keelson(ctl)? needs Node\.js 26\.5\.1 or later, but .* is 24\.24\.0: install/)
   }
 })
