@@ -12,12 +12,13 @@ import { redactText } from '../../base/redact.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { buildConfig, type Config } from './config.ts'
 import { ConfigError, invalidConfigError } from './config-error.ts'
-import { readConfigFile } from './config-file.ts'
-import { type Environment, type GivenSetting, readEnvironment } from './environment.ts'
+import { type ConfigFile, readConfigFile } from './config-file.ts'
+import { type Environment, type GivenSetting, listVariables, readEnvironment } from './environment.ts'
 import type { FlagKind } from './flag-kinds.ts'
 import { aliases, aliasesOf, type FlagName, flags, isAlias, isFlagName, type Values } from './flags.ts'
-import { scanFlags } from './go-flags.ts'
+import { findFlagKind, scanFlags } from './go-flags.ts'
 import { helpText } from './help.ts'
+import { droppedSettingsWarning, listDroppedSettings, rejectLostCertificateAuth } from './ignored-settings.ts'
 import { parseInitialCluster } from './initial-cluster.ts'
 import { joinGates } from './old-names.ts'
 import { strayWordError } from './stray-word.ts'
@@ -95,10 +96,18 @@ function parse(
     return { kind: 'exit', code: 0, stdout: versionText(), stderr: '', log: [] }
   }
   const { env, defaultConfigFile, complete } = conventions(processEnv, readFile, log, scanned.given)
-  const file =
+  const path =
     scanned.given.get('config-file') || env['ETCD_CONFIG_FILE'] || env['KEELSON_CONFIG_FILE'] || defaultConfigFile
-  const settings = file ? fromFile(file, readFile, log) : fromFlags(scanned.given, env, log)
-  const additions = complete?.(settings, file)
+  const file = path ? loadFile(path, readFile, log) : undefined
+  const settings = file ? fromFile(file, log) : fromFlags(scanned.given, env, log)
+  const additions = complete?.(settings, path)
+  // The conventions may have applied a variable after all.
+  const isUnused = ({ name, sourceName }: GivenSetting): boolean =>
+    !isFlagName(name) || settings.sourceName(name) !== sourceName
+  const dropped = file ? listDroppedSettings(scanned.given, env).filter(isUnused) : []
+  if (file && dropped.length > 0) log.push(droppedSettingsWarning(file.path, dropped))
+  const ignored = file ? [...file.misplaced, ...dropped] : listUnknownVariables(env)
+  rejectLostCertificateAuth(settings.values(), ignored, file?.path)
   const built = buildConfig(settings.values(), (name) => settings.sourceName(name))
   log.push(...built.log)
   return { kind: 'run', config: { ...built.config, ...additions }, log }
@@ -151,7 +160,11 @@ function sameTypeValidator(name: string, pattern: unknown): (value: unknown) => 
   }
 }
 
-function fromFile(path: string, readFile: (path: string) => string, log: DeferredLogLine[]): Settings {
+function listUnknownVariables(env: Environment): GivenSetting[] {
+  return listVariables(env).filter(({ name }) => findFlagKind(name) === undefined)
+}
+
+function loadFile(path: string, readFile: (path: string) => string, log: DeferredLogLine[]): ConfigFile {
   let content: string
   try {
     content = readFile(path)
@@ -167,11 +180,16 @@ function fromFile(path: string, readFile: (path: string) => string, log: Deferre
     fields: { path },
   })
   log.push(...file.log)
+  return file
+}
+
+function fromFile(file: ConfigFile, log: DeferredLogLine[]): Settings {
   const settings = new Settings()
   for (const [name, value] of file.values) settings.set(name, value, flags[name].file ?? name)
   for (const [name, text] of file.aliases) {
     const target = aliases[name].for
-    if (file.values.has(target)) throw invalidConfigError(`${path} has both ${target} and ${name}: give one of them`)
+    if (file.values.has(target))
+      throw invalidConfigError(`${file.path} has both ${target} and ${name}: give one of them`)
     setAlias(settings, { name, text, sourceName: name }, log)
   }
   return settings

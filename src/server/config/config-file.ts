@@ -11,8 +11,10 @@ import { suggestName } from '../../platform/command-line/suggest-name.ts'
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
 import { invalidConfigError } from './config-error.ts'
 import { parseConfigYaml } from './config-yaml.ts'
+import type { GivenSetting } from './environment.ts'
 import { bool, type FlagKind } from './flag-kinds.ts'
 import { type Alias, aliases, type FlagName, flagNames, flags, isAlias } from './flags.ts'
+import { findIntendedFlag } from './ignored-settings.ts'
 import { deprecatedNameWarning, findReplacementGate, joinGates, toCurrentName } from './old-names.ts'
 
 /** Maps each dotted path in the file to its flag. */
@@ -23,14 +25,18 @@ const flagsByPath: ReadonlyMap<string, FlagName> = new Map(
 /** Keys that contain nested keys. */
 const sections: ReadonlySet<string> = new Set([...flagsByPath.keys()].map((path) => path.replace(/\.?[^.]*$/, '')))
 
-/**
- * Returns parsed values by flag, and validated strings by alias.
- * @throws ConfigError if the content is not YAML or a value cannot be parsed
- */
-export function readConfigFile(
-  path: string,
-  content: string,
-): { values: ReadonlyMap<FlagName, unknown>; aliases: ReadonlyMap<Alias, string>; log: readonly DeferredLogLine[] } {
+export interface ConfigFile {
+  readonly path: string
+  readonly values: ReadonlyMap<FlagName, unknown>
+  /** Validated, but not parsed. */
+  readonly aliases: ReadonlyMap<Alias, string>
+  /** The unknown keys that stand for a flag for certificates. */
+  readonly misplaced: readonly GivenSetting[]
+  readonly log: readonly DeferredLogLine[]
+}
+
+/** @throws ConfigError if the content is not YAML or a value cannot be parsed */
+export function readConfigFile(path: string, content: string): ConfigFile {
   const { document, log, locate } = parseConfigYaml(path, content)
   if (document !== null && (typeof document !== 'object' || Array.isArray(document))) {
     throw invalidConfigError(`cannot read config file ${path}: want keys and values, as in "name: member-1"`)
@@ -43,6 +49,7 @@ export function readConfigFile(
   const values = new Map<FlagName, unknown>()
   const aliasTexts = new Map<Alias, string>()
   const gates: string[] = []
+  const misplaced: GivenSetting[] = []
   // Process current names first, because they take precedence over etcd 3.5 names.
   const found = [...leaves(document ?? {}, '')].toSorted(
     ([a], [b]) => Number(isDeprecatedKey(a)) - Number(isDeprecatedKey(b)),
@@ -61,6 +68,8 @@ export function readConfigFile(
       aliasTexts.set(key, kind.show(parseValue(path, written, kind, text)))
     } else if (name === undefined) {
       if (text !== null || !sections.has(key)) log.push(unknownKey(path, written))
+      const intended = findIntendedFlag(key)
+      if (intended !== undefined && text !== null) misplaced.push({ name: intended, text, sourceName: written })
     } else {
       if (isDeprecatedKey(key)) log.push(deprecatedNameWarning(written, name))
       if (text === null || (isDeprecatedKey(key) && values.has(name))) continue
@@ -69,7 +78,7 @@ export function readConfigFile(
   }
   const given = values.get('feature-gates')
   if (gates.length > 0) values.set('feature-gates', joinGates(gates, given === undefined ? given : String(given)))
-  return { values, aliases: aliasTexts, log }
+  return { path, values, aliases: aliasTexts, misplaced, log }
 }
 
 /** String flags whose value is a comma-separated list, so that the file may give them as a list. */
@@ -175,7 +184,8 @@ function normalizeScalar(typeName: string, text: string): string {
 /** Without a space after its colon, a key includes its value. */
 function unknownKey(path: string, written: string): DeferredLogLine {
   const key = redactArgument(written)
-  const near = suggestName(key, flagsByPath.keys())
+  const intended = findIntendedFlag(key)
+  const near = intended === undefined ? suggestName(key, flagsByPath.keys()) : (flags[intended].file ?? intended)
   const fields = near === undefined ? { path, key } : { path, key, nearest: near }
   return { level: 'warn', msg: 'ignoring unknown key in config file', fields }
 }

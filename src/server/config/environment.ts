@@ -52,10 +52,8 @@ export function readEnvironment(
   // Process current names first, because they take precedence over etcd 3.5 names.
   for (const sourceName of Object.keys(env).toSorted(currentNamesFirst)) {
     const text = env[sourceName]
-    const suffix = /^(?:ETCD|KEELSON)_(.+)$/.exec(sourceName)?.[1]
-    if (suffix === undefined || text === undefined) continue
-    if (nonSettingVariables.has(sourceName) || serviceLink.test(sourceName)) continue
-    const written = suffix.toLowerCase().replaceAll('_', '-')
+    const written = toWrittenName(sourceName)
+    if (written === undefined || text === undefined) continue
     const gate = findReplacementGate(written)
     if (gate !== undefined && text !== '') {
       checkText(bool as FlagKind<unknown>, text, sourceName)
@@ -84,6 +82,23 @@ export function readEnvironment(
     }
   }
   return { variables: [...variables.values()], gates, log }
+}
+
+/** Lists the variables that have a value and are named like a setting, without validating them. */
+export function listVariables(env: Environment): GivenSetting[] {
+  return Object.keys(env)
+    .toSorted()
+    .flatMap((sourceName) => {
+      const written = toWrittenName(sourceName)
+      const text = env[sourceName]
+      return written === undefined || !text ? [] : [{ name: toCurrentName(written), text, sourceName }]
+    })
+}
+
+/** `ETCD_DATA_DIR` -> `data-dir`. Returns undefined for a variable that is not meant as a setting. */
+function toWrittenName(sourceName: string): string | undefined {
+  if (nonSettingVariables.has(sourceName) || serviceLink.test(sourceName)) return undefined
+  return /^(?:ETCD|KEELSON)_(.+)$/.exec(sourceName)?.[1]?.toLowerCase().replaceAll('_', '-')
 }
 
 function currentNamesFirst(a: string, b: string): number {

@@ -3,7 +3,7 @@
 import { isLoopback, isSecureScheme } from '../../base/address.ts'
 import { invalidConfigError } from './config-error.ts'
 import type { Values } from './flags.ts'
-import { clientTls, requiresClientCertificate } from './tls.ts'
+import { clientTls, peerTls, requiresClientCertificate } from './tls.ts'
 import { formatUrlList, type Url } from './urls.ts'
 
 /** The listen URLs that serve keys. */
@@ -16,12 +16,33 @@ function isBeyondLoopback({ host, path }: Url): boolean {
   return path === '' && !isLoopback(host)
 }
 
+export type Side = 'client' | 'peer'
+
+/** Divides a side's listen URLs into those that require a certificate, and those that serve other machines without one. */
+function classifyUrls(side: Side, values: Values): { readonly certified: Url[]; readonly anonymous: Url[] } {
+  const urls = side === 'client' ? clientListenUrls(values) : values['listen-peer-urls']
+  const asksForCertificate = requiresClientCertificate(side === 'client' ? clientTls(values) : peerTls(values))
+  const certified = urls.filter((url) => asksForCertificate && isSecureScheme(url.scheme))
+  return { certified, anonymous: urls.filter((url) => isBeyondLoopback(url) && !certified.includes(url)) }
+}
+
 /** The listen URLs that serve keys to other machines without asking for a certificate. */
 export function anonymousClientUrls(values: Values): Url[] {
-  const asksForCertificate = requiresClientCertificate(clientTls(values))
-  return clientListenUrls(values).filter(
-    (url) => isBeyondLoopback(url) && !(asksForCertificate && isSecureScheme(url.scheme)),
+  return classifyUrls('client', values).anonymous
+}
+
+/**
+ * Returns the URLs that serve other machines without a certificate, and that would require one with the `intended` settings.
+ * If those settings name other ports, the URLs count only if the side now has no port that requires certificates.
+ */
+export function findUnprotectedUrls(side: Side, actual: Values, intended: Values): Url[] {
+  const now = classifyUrls(side, actual)
+  const wanted = classifyUrls(side, intended)
+  const opened = now.anonymous.filter(
+    (url) => !wanted.anonymous.some(({ scheme, port }) => scheme === url.scheme && port === url.port),
   )
+  if (now.certified.length === 0 && wanted.certified.some(isBeyondLoopback)) return opened
+  return opened.filter((url) => wanted.certified.some(({ port }) => port === url.port))
 }
 
 /**
