@@ -10,7 +10,7 @@ import { fakeRowPlan } from '../../../test/support/fakes/row-plan.ts'
 import { RequestError } from '../../base/errors.ts'
 import { placeholderKv } from '../../state/mvcc/types/key-value.ts'
 import type { RangeResult } from '../../state/mvcc/types/requests.ts'
-import type { WatchMessage } from '../../state/mvcc/watch/watch-stream.ts'
+import type { WatchMessage, WatchStream } from '../../state/mvcc/watch/watch-stream.ts'
 import type { CommandRequest } from '../api/calls/member-port.ts'
 import type { Observer } from '../api/calls/service.ts'
 import { createServices } from '../api/services.ts'
@@ -185,6 +185,7 @@ test('a lock request that times out leaves the queue', async (t) => {
           if (watchedKey === key) onWatched()
         },
         cancel: () => undefined,
+        revoke: () => undefined,
         ranges: () => [],
         requestProgress: () => undefined,
         tickProgress: () => undefined,
@@ -246,6 +247,7 @@ test('a watch streams one object per line until the client disconnects', async (
           sink.send({ ...message, watchId })
         },
         cancel: (watchId) => sink.send({ ...message, watchId, created: false, canceled: true }),
+        revoke: () => undefined,
         ranges: () => [],
         requestProgress: () => undefined,
         tickProgress: () => undefined,
@@ -357,10 +359,10 @@ test('JsonSplitter: yields the same objects for any chunk boundaries', async () 
     const got: string[] = []
     let at = 0
     for (const cut of cuts) {
-      got.push(...splitter.push(bytes.subarray(at, at + cut)))
+      got.push(...splitter.split(bytes.subarray(at, at + cut)))
       at += cut
     }
-    got.push(...splitter.push(bytes.subarray(at)))
+    got.push(...splitter.split(bytes.subarray(at)))
     splitter.end()
     assert.deepEqual(
       got.map((one) => JSON.parse(one)),
@@ -374,7 +376,7 @@ test('JsonSplitter: strips a UTF-8 BOM for any chunk boundaries', () => {
   const bytes = Buffer.from('\ufeff{"name":"J\xf6rg"}{}')
   for (let cut = 0; cut <= bytes.length; cut++) {
     const splitter = new JsonSplitter(100)
-    const got = [...splitter.push(bytes.subarray(0, cut)), ...splitter.push(bytes.subarray(cut))]
+    const got = [...splitter.split(bytes.subarray(0, cut)), ...splitter.split(bytes.subarray(cut))]
     assert.deepEqual(got, ['{"name":"J\xf6rg"}', '{}'])
   }
 })
@@ -387,17 +389,15 @@ test('a lone surrogate is rejected, because it has no UTF-8 encoding', async (t)
 })
 
 test('JsonSplitter: rejects non-objects and oversized objects', () => {
-  assert.throws(() => new JsonSplitter(100).push(Buffer.from('[1]')), JsonStreamError)
-  assert.throws(() => new JsonSplitter(100).push(Buffer.from('} {}')), JsonStreamError)
-  assert.throws(() => new JsonSplitter(10).push(Buffer.from('{"a":"123456789')), JsonTooLongError)
+  const splitAll = (bytesMax: number, chunk: Buffer): string[] => [...new JsonSplitter(bytesMax).split(chunk)]
+  assert.throws(() => splitAll(100, Buffer.from('[1]')), JsonStreamError)
+  assert.throws(() => splitAll(100, Buffer.from('} {}')), JsonStreamError)
+  assert.throws(() => splitAll(10, Buffer.from('{"a":"123456789')), JsonTooLongError)
   const latin1 = Buffer.from('{"name":"J\xf6rg"}', 'latin1')
-  assert.throws(() => new JsonSplitter(100).push(latin1), /invalid UTF-8 in the JSON/)
-  assert.throws(
-    () => new JsonSplitter(100).push(Buffer.from('\ufeff{}', 'utf16le')),
-    /invalid byte 0xff .*: send JSON in UTF-8/,
-  )
+  assert.throws(() => splitAll(100, latin1), /invalid UTF-8 in the JSON/)
+  assert.throws(() => splitAll(100, Buffer.from('\ufeff{}', 'utf16le')), /invalid byte 0xff .*: send JSON in UTF-8/)
   const open = new JsonSplitter(100)
-  open.push(Buffer.from('{"a":1'))
+  assert.deepEqual([...open.split(Buffer.from('{"a":1'))], [])
   assert.throws(() => open.end(), JsonStreamError)
 })
 
@@ -408,12 +408,12 @@ test('a paused stream holds back the remaining messages of the same chunk', asyn
     if (order.push(what) === 2) asked.emit('both')
   }
   const nothing = (): void => undefined
-  const watches = { requestProgress: nothing, tickProgress: nothing, drained: nothing, close: nothing }
+  const watches = { requestProgress: nothing, revoke: nothing, tickProgress: nothing, drained: nothing, close: nothing }
   const { open } = await serving(t, {
     backend: {
       auth: {
         ...fakeMemberPort().auth,
-        authorize: (_call, _need, freshness) => (freshness ? undefined : Promise.resolve(undefined)),
+        authorize: (_call, _need, freshness) => (freshness === 'local' ? undefined : Promise.resolve(undefined)),
       },
       openWatch: () => ({ ...watches, ranges: () => [], create: note('create'), cancel: note('cancel') }),
     },
@@ -423,4 +423,41 @@ test('a paused stream holds back the remaining messages of the same chunk', asyn
   open('/v3/watch').end(`{"create_request":{"key":"${key}","watch_id":9}}\n{"cancel_request":{"watch_id":9}}\n`)
   await once(asked, 'both')
   assert.deepEqual(order, ['create', 'cancel'])
+})
+
+const ignore = (): void => undefined
+const idleWatches: WatchStream = {
+  create: ignore,
+  cancel: ignore,
+  revoke: ignore,
+  ranges: () => [],
+  requestProgress: ignore,
+  tickProgress: ignore,
+  drained: ignore,
+  close: ignore,
+}
+
+test('a message with too many items is rejected before it is built, also on a stream and under a raised size limit', async (t) => {
+  const { post } = await serving(t, { backend: { openWatch: () => idleWatches }, maxMessageBytes: 64 * 2 ** 20 })
+  const count = 600_000
+  const dense = [`[${'{},'.repeat(count)}{}]`, '['.repeat(count) + ']'.repeat(count), `[${'0.5,'.repeat(count)}0]`]
+  for (const value of dense) {
+    for (const path of ['/v3/kv/txn', '/v3/watch'])
+      assert.match((await post(path, `{"compare":${value}}`)).body, /the JSON has 6000\d\d objects, lists and fields/)
+  }
+})
+
+test('the densest operations that a member can execute reach the check of --max-txn-ops', async (t) => {
+  const { post } = await serving(t)
+  const body = `{"success":[${Array(260_000).fill('{"requestTxn":{}}')}]}`
+  assert.match((await post('/v3/kv/txn', body)).body, /too many operations/)
+})
+
+test('a stream handles the messages of a chunk before it reads the rest of the chunk', async (t) => {
+  let created = 0
+  const openWatch = (): WatchStream => ({ ...idleWatches, create: () => void created++ })
+  const { post } = await serving(t, { backend: { openWatch }, maxMessageBytes: 100 })
+  const { body } = await post('/v3/watch', `{"create_request":{}}{"unknown":"${'a'.repeat(300)}"}`)
+  assert.match(body, /an object is longer than 300 bytes/)
+  assert.equal(created, 1)
 })

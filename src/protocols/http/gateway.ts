@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { BrokenInvariant, unreachable } from '../../base/assert.ts'
 import { Code } from '../../base/errors.ts'
+import { countJsonItems } from '../../base/json-items.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'
 import { parseTimeout } from '../api/calls/grpc-timeout.ts'
@@ -53,6 +54,13 @@ export interface Gateway {
 
 /** JSON may be this many times as large as protobuf. Base64 adds a third, and names and quotes add the rest. */
 const jsonExpansion = 3
+/**
+ * A message may have one item for this many bytes of JSON. The densest list that a member executes is `{"requestTxn":{}},`, with
+ * one item for 9 bytes. `--max-txn-ops` cannot serve as the bound, because nested transactions multiply it.
+ */
+const bytesPerItemMin = 8
+/** A message with no more items than this may be denser, as an unknown field can be. */
+const itemsAlwaysAllowed = 500_000
 /** Larger responses are converted to JSON incrementally, as the client reads them. */
 const largeResponseBytes = 1024 * 1024
 
@@ -162,6 +170,7 @@ function parseRequest(
   { observer, maxMessageBytes }: GatewayOptions,
   text: string,
 ): unknown {
+  rejectTooManyItems(text)
   const message = definition.request.fromJson(text.trim() === '' ? {} : parseJson(text))
   const bytes = definition.request.size(message)
   if (bytes > maxMessageBytes) {
@@ -170,6 +179,17 @@ function parseRequest(
   }
   observer.onMessage(definition.path, 'received', bytes)
   return message
+}
+
+/** Runs before the message is built, and so before its caller, its size and its operations are checked. */
+function rejectTooManyItems(text: string): void {
+  if (text.length <= itemsAlwaysAllowed) return
+  const items = countJsonItems(text)
+  const itemsMax = Math.max(itemsAlwaysAllowed, Math.floor(text.length / bytesPerItemMin))
+  if (items > itemsMax) {
+    const problem = `the JSON has ${items} objects, lists and fields, and one of its size may have ${itemsMax}`
+    throw failure(Code.ResourceExhausted, `keelson: ${problem}: send less in one request`)
+  }
 }
 
 /** Reads the first message and, as in etcd, ignores the rest. An empty body is an empty message. */
@@ -214,27 +234,31 @@ function readStream(
 ): void {
   const splitter = new JsonSplitter(options.maxMessageBytes * jsonExpansion)
   const fail = (error: unknown): void => stream.end(error)
-  function* deliver(texts: readonly string[]): Generator<void> {
-    for (const text of texts) {
-      if (stream.ended) return
-      yield attempt(fail, () => stream.deliver(parse(text)))
+  const halfClose = (): void => {
+    splitter.end()
+    stream.deliverHalfClose()
+  }
+  // A chunk is split only as its messages are handled, because one WebSocket message can hold millions.
+  function* deliver(chunk: Buffer): Generator<void> {
+    if (splitter.hasTrailingData) return
+    for (const text of splitter.split(chunk)) yield stream.deliver(parse(text))
+    if (splitter.hasTrailingData) halfClose()
+  }
+  function* finish(): Generator<void> {
+    if (!splitter.hasTrailingData) yield halfClose()
+  }
+  function* attemptSteps(steps: Iterator<void>): Generator<void> {
+    let isDone = false
+    while (!isDone && !stream.ended) {
+      attempt(fail, () => {
+        isDone = steps.next().done === true
+      })
+      if (!isDone) yield
     }
   }
-  function* halfClose(): Generator<void> {
-    yield attempt(fail, () => {
-      splitter.end()
-      stream.deliverHalfClose()
-    })
-  }
   transport.read(
-    (chunk) => {
-      if (stream.ended || splitter.hasTrailingData) return
-      attempt(fail, () => stream.unread.add(deliver(splitter.push(chunk))))
-      if (splitter.hasTrailingData) stream.unread.add(halfClose())
-    },
-    () => {
-      if (!splitter.hasTrailingData) stream.unread.add(halfClose())
-    },
+    (chunk) => stream.unread.add(attemptSteps(deliver(chunk))),
+    () => stream.unread.add(attemptSteps(finish())),
   )
 }
 

@@ -44,19 +44,17 @@ export class JsonSplitter {
   }
 
   /**
-   * Consumes a chunk and returns the objects that it completes.
+   * Yields the objects that a chunk completes. Iterate to the end before passing the next chunk.
    * @throws JsonStreamError, JsonTooLongError
    */
-  push(chunk: Buffer): string[] {
-    const objects: string[] = []
+  *split(chunk: Buffer): Generator<string, void> {
     let start = 0
     for (let at = 0; at < chunk.length && !this.hasTrailingData; at++) {
       if (!this.#step(chunk[at] ?? 0)) continue
-      objects.push(this.#take(chunk.subarray(start, at + 1)))
+      yield this.#take(chunk.subarray(start, at + 1))
       start = at + 1
     }
     if (!this.hasTrailingData) this.#keep(chunk.subarray(start))
-    return objects
   }
 
   /**

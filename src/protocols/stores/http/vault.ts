@@ -6,7 +6,7 @@ import { readTextBody } from './body.ts'
 import { formatEtag, rejectConditions } from './conditions.ts'
 import { type Dialect, type DialectRequest, type Routes, sendEmpty } from './dialect.ts'
 import { HttpError, quoteValue } from './http-error.ts'
-import { parseJsonMembers } from './json-members.ts'
+import { readJsonMembers } from './json-members.ts'
 import { decodeKeyForDisplay, decodeKeyPath } from './key-path.ts'
 import { deleteKey, type Pair, writePairs } from './keys.ts'
 import { addMember, parsePeerUrl } from './members.ts'
@@ -33,15 +33,18 @@ function toClientKey({ path }: DialectRequest): string {
 
 async function write(input: DialectRequest): Promise<void> {
   const { context, prefix, maxTxnOps } = input
-  const pairs = [...parseJsonMembers(await readTextBody(input))].map(
-    ([name, value]): Pair => ({ key: prefix + Buffer.from(name).toString('latin1'), value: Buffer.from(value) }),
-  )
-  if (pairs.length > maxTxnOps) {
+  // If a name occurs twice, the last value wins.
+  const members = new Map<string, string>()
+  for (const [name, value] of readJsonMembers(await readTextBody(input))) {
+    if (members.set(name, value).size <= maxTxnOps) continue
     throw new HttpError(
       400,
-      `the object has ${pairs.length} pairs, but at most ${maxTxnOps} can be written at once (--max-txn-ops)`,
+      `the object has at least ${members.size} pairs, but at most ${maxTxnOps} can be written at once (--max-txn-ops)`,
     )
   }
+  const pairs = [...members].map(
+    ([name, value]): Pair => ({ key: prefix + Buffer.from(name).toString('latin1'), value: Buffer.from(value) }),
+  )
   if (pairs.some(({ key }) => key === prefix)) throw new HttpError(400, 'the object has a pair whose key is empty')
   if (pairs.length !== 1) rejectConditions(context.request.headers)
   if (pairs.length === 0) sendEmpty(context.response, 200)
@@ -87,7 +90,8 @@ async function watchAll(input: DialectRequest): Promise<void> {
 }
 
 async function join(input: DialectRequest): Promise<void> {
-  const fields = parseJsonMembers(await readTextBody(input))
+  const members = readJsonMembers(await readTextBody(input))
+  const fields = new Map(members.filter(([name]) => name === 'id' || name === 'addr'))
   const [id, addr] = [fields.get('id'), fields.get('addr')]
   if (!id || !addr)
     throw new HttpError(
