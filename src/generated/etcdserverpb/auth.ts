@@ -570,8 +570,8 @@ export interface AuthenticateRequest {
   readonly name: string
   readonly password: string
   /**
-   * A Keelson extension, for saving a snapshot. The member needs no quorum to check the password, and returns a token that
-   * no other member accepts. The user needs the root role.
+   * A Keelson extension, for saving a snapshot. A member without a quorum checks the password by itself, and returns a token
+   * that no other member accepts. The user then needs the root role.
    */
   readonly forRescue: boolean
 }

@@ -46,9 +46,18 @@ export function loadBcrypt(onFallback: (error: unknown) => void, load = requireN
   }
 }
 
-/** A hash has the form `$2b$COST$...`. Returns NaN if it has no cost. */
+/** Returns NaN for a hash without a cost. */
 function readCost(job: BcryptJob): number {
-  return job.kind === 'hash' ? job.cost : Number(job.hash.split('$')[2])
+  return job.kind === 'hash' ? job.cost : Number(readCostField(job.hash))
+}
+
+/** A hash has the form `$2b$COST$...`. */
+function readCostField(hash: string): string | undefined {
+  return hash.split('$')[2]
+}
+
+export function haveSameCost(hash: string, other: string): boolean {
+  return readCostField(hash) === readCostField(other)
 }
 
 class BcryptWorkers implements Bcrypt {

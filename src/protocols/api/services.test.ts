@@ -118,6 +118,7 @@ test('damage sends the clients of locks and elections to another member', async 
   const failingWatch: Overrides = {
     range: () => ({ revision: 7, kvs: [holder], more: false, count: 1 }),
     openWatch: (sink) => ({
+      revoke: () => undefined,
       ranges: () => [],
       create: () => sink.fail(damageError('/state', 'a block fails its checksum')),
       cancel: ignore,

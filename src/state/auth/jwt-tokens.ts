@@ -61,6 +61,10 @@ export class JwtTokens implements TokenProvider {
     this.#signer = createSigner(options)
   }
 
+  get ttlSeconds(): number {
+    return this.#ttlMs / 1000
+  }
+
   newPrefix(): string {
     return ''
   }

@@ -45,6 +45,10 @@ export class SimpleTokens implements TokenProvider {
     return this.#tokens.size
   }
 
+  get ttlSeconds(): number {
+    return this.#ttlMs / 1000
+  }
+
   newPrefix(): string {
     return Array.from({ length: prefixLetters }, () => letters[this.#randomBelow(letters.length)]).join('')
   }

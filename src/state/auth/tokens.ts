@@ -26,6 +26,8 @@ export interface Login {
 }
 
 export interface TokenProvider {
+  /** The lifetime of a token. Undefined if tokens are off, and with them every login by password. */
+  readonly ttlSeconds: number | undefined
   /** Returns the random part of a new token. It goes into the Raft log, so all members derive the same token. */
   newPrefix(): string
   /** Called on every member for every login. */
@@ -51,6 +53,7 @@ export interface TokenProvider {
 
 /** For `--auth-token ''`: no tokens are issued, but certificates can still identify callers. */
 export const noTokens: TokenProvider = {
+  ttlSeconds: undefined,
   newPrefix: () => '',
   recordLogin: () => undefined,
   issue: () => {

@@ -53,7 +53,7 @@ class Transcript {
 function openGrpc(
   client: Pick<TestClient, 'grpc'>,
   method: MethodDefinition,
-  request: object,
+  request: object | readonly object[],
   token?: string,
   apiVersion?: string,
 ) {
@@ -66,7 +66,9 @@ function openGrpc(
   stream.on('data', (bytes: Buffer) => (transcript.text += bytes.toString('latin1', 0, 1000)))
   stream.on('error', ({ details }: grpc.ServiceError) => (transcript.text += details))
   stream.on('status', () => (transcript.isOver = true))
-  stream.end((method.request as { encode(message: object): Buffer }).encode(request))
+  for (const each of [request].flat())
+    stream.write((method.request as { encode(message: object): Buffer }).encode(each))
+  stream.end()
   return { stream, transcript }
 }
 
@@ -180,10 +182,46 @@ test('streams on every interface end with their access, and clients that still h
     })
   }
 
-  await t.test('a client resumes after its password is set again, and logs in by itself', async () => {
+  await t.test('setting the same password ends no stream', async () => {
+    const user = 'keeps a password'
+    await root.auth.addUser(user, 'same')
+    await root.auth.grantRole(user, 'r')
+    const streams = await openAll(await fetchAuthToken(direct, user, 'same'))
+    await root.auth.changePassword(user, 'same')
+    const value = await put()
+    for (const [name, stream] of streams) await stream.until(`${name} continues`, () => stream.has(value))
+    await root.auth.deleteUser(user)
+    const secret = await put()
+    for (const [name, stream] of streams) await stream.assertEnds(name, denied, secret)
+  })
+
+  await t.test('the watches of real clients continue after their password is set again', async () => {
     await root.auth.changePassword(annLogin.user, annLogin.password)
     await put()
     await assertResumed()
+  })
+
+  await t.test('a stream that loses one of two ranges keeps the other watch', async () => {
+    const first = values[0] ?? ''
+    for (const client of [direct, proxied]) {
+      await root.kv.put('other', 'public')
+      await root.auth.grantPermission('r', 'read', 'other')
+      const token = await fetchAuthToken(direct, annLogin.user, annLogin.password)
+      const requests = ['other', key].map((each) => ({
+        requestUnion: { case: 'createRequest', value: { key: each, startRevision: 1 } },
+      }))
+      const { transcript } = openGrpc(client, methods.watch, requests, token)
+      await transcript.until('both watches get their history', () => transcript.has(first) && transcript.has('public'))
+      // This invalidates the token, as an expiry would, so the proxy cannot reopen a watch.
+      await root.auth.changePassword(annLogin.user, annLogin.password)
+      await root.auth.revokePermission('r', 'other')
+      const secret = `secret-${values.length}`
+      await root.kv.put('other', secret)
+      await transcript.until('one watch is canceled', () => transcript.has(denied) || transcript.isOver)
+      const value = await put()
+      await transcript.until('the other continues', () => transcript.has(value) || transcript.isOver)
+      assert.ok(!transcript.isOver && !transcript.has(secret), transcript.text)
+    }
   })
 
   await t.test("Go's client is asked once to log in again for a watch whose token is outdated", async () => {

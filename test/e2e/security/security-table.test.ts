@@ -217,7 +217,8 @@ test('a follower that lags judges each method and route by the latest change of 
   }
   const askEach = (asked: readonly MethodDefinition[]) => async (token: string) =>
     new Map(await Promise.all(asked.map(async (each) => [each, await ask(follower.client, each, token)] as const)))
-  const guarded = all.filter((method) => callerOf(method) !== 'anyone' && !exempt.includes(method))
+  // A watch is created at once, and ends when the follower applies the change.
+  const guarded = all.filter((method) => callerOf(method) !== 'anyone' && ![...exempt, methods.watch].includes(method))
 
   const losses: Readonly<Record<string, readonly [(user: string) => Promise<unknown>, Outcome]>> = {
     'is deleted': [(user) => root.auth.deleteUser(user), 'no such token'],
@@ -255,6 +256,7 @@ test('a follower that lags judges each method and route by the latest change of 
       const requests: { who: string; name: string; send: () => Promise<number> }[] = []
       for (const authorization of [token, basic])
         for (const row of rowsOf('HTTP API, with `--http-api`')) {
+          if (row.name.endsWith('?watch')) continue
           // By default this read is serializable, and so exempt.
           const route = row.name === 'GET /key/KEY' ? `${row.name}?level=linearizable` : row.name
           requests.push({ ...row, send: () => askHttp(follower.endpoint, route, { authorization }) })

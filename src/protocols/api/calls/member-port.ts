@@ -122,14 +122,16 @@ export type RequiredPermission = 'admin' | 'authenticated' | { readonly read: st
  * Which users and roles decide on a call.
  * - `current`: those after every acknowledged change. The call fails if the member cannot catch up.
  * - `recent`: the same, for a call that needs no quorum. Without a leader, or after an election timeout, local state decides.
+ * - `untilRevoked`: this member's if they permit the call, and otherwise as for `recent`. Only for a stream whose `StreamAccess`
+ *   stops it when the member applies a revocation, and so before any later write.
  * - `local`: this member's, for a call that never waits or that has already caught up.
  */
-export type Freshness = 'current' | 'recent' | 'local'
+export type Freshness = 'current' | 'recent' | 'untilRevoked' | 'local'
 
 /** A user as of the moment when their credentials were accepted. Unlike a token, an identity does not expire. */
 export interface Identity {
   readonly username: string
-  /** Salted, so it differs after every password change. Undefined if a certificate has identified the user. */
+  /** Salted, so it differs after every change to another password. Undefined if a certificate has identified the user. */
   readonly passwordHash: Buffer | undefined
   readonly isAdmin: boolean
 }
@@ -161,12 +163,15 @@ export interface AuthPort {
   findIdentity(username: string): Identity | undefined
   /** Returns an error if the user has since been deleted or got a new password, or now lacks one of the permissions. */
   recheck(identity: Identity | undefined, needs: readonly RequiredPermission[]): RequestError | undefined
-  /** Checks a password against local state, so it needs no quorum. Rejects if the password is wrong. */
+  /** Checks a password against local state, so it needs no quorum. Rejects if the password is wrong, or if tokens are off. */
   verifyPassword(user: string, password: string, call: Call): Promise<void>
-  /** Checks the password and returns a token. A token for only this `member` needs no quorum. `rescue` is the same, for root only. */
+  /**
+   * Checks the password and returns a token. A token for only this `member` needs no quorum. `rescue` is a login for the `cluster`
+   * if one can be committed, and otherwise a login for this member, for root only.
+   */
   authenticate(user: string, password: string, call: Call, scope?: LoginScope): Promise<string>
-  /** Returns the hash in base64, as commands carry it. */
-  hashPassword(password: string, call: Call): Promise<string>
+  /** Returns the hash in base64, as commands carry it. For the user's current password, that is the stored hash, so that no stream ends. */
+  hashPassword(user: string, password: string, call: Call): Promise<string>
   /** Each of the following throws a RequestError if the caller lacks permission. */
   status(call: Call): { readonly enabled: boolean; readonly revision: number }
   users(call: Call): readonly string[]

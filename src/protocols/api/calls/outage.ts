@@ -28,6 +28,10 @@ export function isGoClient(call: Call): boolean {
   return retries(call) && call.metadata('user-agent')?.includes('grpc-go/') === true
 }
 
+export function isKeelsonClient(call: Call): boolean {
+  return retries(call) && !isGoClient(call)
+}
+
 /** True for etcd's Go client and for Keelson's client, but not for generated stubs, which send no API version. */
 export function retries(call: Call): boolean {
   if (call.metadata('client-api-version') === undefined) return false

@@ -6,11 +6,14 @@
  *
  *   its user is deleted                                     `PermissionDenied`
  *   it has a token, and its user gets a new password        `AccessChanged`
- *   its user may no longer read one of its ranges           `AccessChanged`
+ *   its user has lost all of its ranges                     `AccessChanged`
  *   authentication is enabled, and no certificate of the
  *   stream names a user who may read its ranges             `AccessChanged`
  *
  * `AccessChanged` is retryable, so the client logs in again, and resumes what it may still read.
+ *
+ * A stream that loses only some of its ranges continues, and the watches of those ranges are canceled. Ending it would harm
+ * the other watches: a client resumes a quiet watch at its last event, which has usually been compacted.
  *
  * The verdict is reached while the change is applied, and so before any later write. One loss can be undone: lowering a
  * permission may take a revocation and a grant in adjacent entries (see `permission-grants.ts`). A stream therefore
@@ -32,16 +35,13 @@ type Backend = Pick<MemberPort, 'auth' | 'installing' | 'resources' | 'revision'
 /** The part of a service that sends keys on a stream. */
 export interface StreamReader {
   ranges(): Iterable<WatchedRange>
+  /** Cancels the watches of these ranges, and resumes the others. Returns false if the stream must end instead. */
+  continueWithout?(lost: readonly WatchedRange[]): boolean
   /** Called right before the stream is ended with a retryable status, with the ranges whose permission is lost. */
   prepareResume?(lost: readonly WatchedRange[]): void
 }
 
-interface Loss {
-  readonly reason: 'PermissionDenied' | 'AccessChanged'
-  readonly ranges?: readonly WatchedRange[]
-  /** The store's revision, while a grant can still undo the loss. */
-  undoableAt?: number | undefined
-}
+type EndReason = 'PermissionDenied' | 'AccessChanged'
 
 export class StreamAccess {
   readonly #backend: Backend
@@ -49,7 +49,9 @@ export class StreamAccess {
   readonly #reader: StreamReader
   /** `unverified` if the stream has been served without authentication. Undefined until it is admitted. */
   #identity: Identity | 'unverified' | undefined
-  #loss: Loss | undefined
+  #endReason: EndReason | undefined
+  /** The ranges that the current batch has taken away, each with the store's revision while a grant can still undo the loss. */
+  readonly #lost = new Map<WatchedRange, number | undefined>()
 
   constructor(backend: Backend, stream: ResponseStream<never>, reader: StreamReader) {
     this.#backend = backend
@@ -64,19 +66,19 @@ export class StreamAccess {
    * stream, if a change has come in between.
    */
   admit(range: KeyRange): boolean {
-    if (this.check() && !this.#tryToAdmit(range)) this.endForResume()
-    return this.check()
+    if (this.#endReason === undefined && !this.#tryToAdmit(range)) this.endForResume()
+    return this.#endReason === undefined
   }
 
   /** Ends the stream with `AccessChanged`, unless it is about to end. */
   endForResume(): void {
-    if (this.check()) this.#lose({ reason: 'AccessChanged' })
+    this.#end('AccessChanged')
   }
 
-  /** Call it before sending keys. False means that the stream is about to end. */
+  /** Call it before sending keys. False means that the stream is about to end, or to continue without some of its ranges. */
   check(): boolean {
-    if (this.#loss === undefined) return true
-    this.#loss.undoableAt = undefined
+    if (this.#lost.size === 0) return this.#endReason === undefined
+    for (const range of this.#lost.keys()) this.#lost.set(range, undefined)
     return false
   }
 
@@ -92,39 +94,57 @@ export class StreamAccess {
     const identity = this.#identity
     // A member that replaces this one is hidden until it has caught up, and then reports a change of all users.
     if (identity === undefined || this.#backend.installing !== undefined) return
-    const { auth, revision } = this.#backend
-    const isOpenQuestion = this.#loss === undefined ? change.mayRevoke : this.#loss.undoableAt === revision
+    const { auth } = this.#backend
+    const isOpenQuestion = this.#endReason === undefined && (change.mayRevoke || this.#lost.size > 0)
     if (!auth.enabled || !isOpenQuestion) return
-    if (identity !== 'unverified' && !change.concerns(identity.username)) return
-    const loss = identity === 'unverified' ? this.#judgeByCertificate(auth) : this.#judge(auth, identity)
-    if (loss === undefined) this.#loss = undefined
-    else this.#lose(loss)
+    if (identity === 'unverified') this.#judgeByCertificate(auth)
+    else if (change.concerns(identity.username)) this.#judge(auth, identity)
   }
 
-  #judge(auth: AuthPort, identity: Identity): Loss | undefined {
-    if (auth.findIdentity(identity.username) === undefined) return { reason: 'PermissionDenied' }
-    if (auth.recheck(identity, []) !== undefined) return { reason: 'AccessChanged' }
-    const ranges = [...this.#reader.ranges()].filter((range) => auth.recheck(identity, [toPermission(range)]))
-    return ranges.length === 0 ? undefined : { reason: 'AccessChanged', ranges, undoableAt: this.#backend.revision }
+  #judge(auth: AuthPort, identity: Identity): void {
+    if (auth.findIdentity(identity.username) === undefined) this.#end('PermissionDenied')
+    else if (auth.recheck(identity, []) !== undefined) this.#end('AccessChanged')
+    else this.#judgeRanges(auth, identity)
+  }
+
+  #judgeRanges(auth: AuthPort, identity: Identity): void {
+    const { revision } = this.#backend
+    for (const range of this.#reader.ranges()) {
+      const isPermitted = auth.recheck(identity, [toPermission(range)]) === undefined
+      if (isPermitted && this.#lost.get(range) === revision) this.#lost.delete(range)
+      if (!isPermitted && !this.#lost.has(range)) this.#lost.set(range, revision)
+    }
+    if (this.#lost.size > 0) this.#settleAfterBatch()
   }
 
   /** A token from before authentication was enabled proves nothing, but a certificate does. */
-  #judgeByCertificate(auth: AuthPort): Loss | undefined {
+  #judgeByCertificate(auth: AuthPort): void {
     const name = readToken(this.#stream) === undefined ? auth.findUser(this.#stream) : undefined
     const user = name === undefined ? undefined : auth.findIdentity(name)
-    if (user === undefined) return { reason: 'AccessChanged' }
-    this.#identity = { ...user, passwordHash: undefined }
-    return this.#judge(auth, this.#identity)
+    if (user !== undefined) {
+      this.#identity = { ...user, passwordHash: undefined }
+      this.#judgeRanges(auth, this.#identity)
+    }
+    if (user === undefined || this.#lost.size > 0) this.#end('AccessChanged')
   }
 
-  #lose(loss: Loss): void {
-    this.#loss = loss
-    // The member is in the middle of a batch.
-    queueMicrotask(() => {
-      if (this.#loss !== loss || this.#stream.ended) return
-      if (loss.reason === 'AccessChanged') this.#reader.prepareResume?.(loss.ranges ?? [])
-      this.#stream.end(new RequestError(loss.reason))
-    })
+  #end(reason: EndReason): void {
+    this.#endReason ??= reason
+    this.#settleAfterBatch()
+  }
+
+  #settleAfterBatch(): void {
+    queueMicrotask(() => this.#settle())
+  }
+
+  #settle(): void {
+    if (this.#stream.ended || this.check()) return
+    const lost = [...this.#lost.keys()]
+    this.#lost.clear()
+    if (this.#endReason === undefined && this.#reader.continueWithout?.(lost)) return
+    this.#endReason ??= 'AccessChanged'
+    if (this.#endReason === 'AccessChanged') this.#reader.prepareResume?.(lost)
+    this.#stream.end(new RequestError(this.#endReason))
   }
 }
 

@@ -114,7 +114,7 @@ function withHash<R extends AuthUserAddRequest | AuthUserChangePasswordRequest>(
   call: UnaryCall<AuthUserChangePasswordResponseInit>,
   next: (request: R) => void,
 ): void {
-  backend.auth.hashPassword(request.password, call).then(
+  backend.auth.hashPassword(request.name, request.password, call).then(
     (hashedPassword) => runOrFail(call, () => next({ ...request, password: '', hashedPassword })),
     (error: unknown) => call.fail(error),
   )

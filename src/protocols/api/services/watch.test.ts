@@ -29,6 +29,7 @@ function open() {
       return {
         create: (request) => asked.push(request),
         cancel: (watchId) => asked.push(`cancel ${watchId}`),
+        revoke: () => undefined,
         ranges: () => [],
         requestProgress: () => asked.push('progress'),
         tickProgress: () => asked.push('tick'),

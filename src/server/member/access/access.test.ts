@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
+import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { type Reason, RequestError } from '../../../base/errors.ts'
 import { PermissionType } from '../../../generated/authpb/auth.ts'
 import { PutRequest } from '../../../generated/etcdserverpb/kv.ts'
-import { realClock } from '../../../platform/io/clock.ts'
+import { type Clock, realClock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
@@ -12,8 +13,10 @@ import { AccessChanges } from '../../../resources/access-changes.ts'
 import { Clients } from '../../../resources/clients.ts'
 import { Resources } from '../../../resources/resources.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
+import { JwtTokens } from '../../../state/auth/jwt-tokens.ts'
 import { maxAuthRowBytes } from '../../../state/auth/row-limit.ts'
 import { SimpleTokens } from '../../../state/auth/simple-tokens.ts'
+import { noTokens, type TokenProvider } from '../../../state/auth/tokens.ts'
 import { Alarms } from '../../../state/cluster/alarms.ts'
 import { Leases } from '../../../state/lease/leases.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -26,10 +29,10 @@ import { Access } from './access.ts'
 import { BoundedBarrier } from './bounded-barrier.ts'
 import { KeyReads } from './key-reads.ts'
 
-/** A fake whose hashes contain the plain password. `during` runs during each comparison. */
+/** A fake whose hashes contain the plain password, and have no cost. `during` runs during each comparison. */
 function plainPasswords(during: () => void): Passwords {
   return {
-    hash: async (password) => `hash of ${password}`,
+    hash: async (password) => `hash of ${password.replace(/^\$2b\$\d+\$/, '')}`,
     waiting: 0,
     matches: async (password, hash) => {
       during()
@@ -51,7 +54,15 @@ const callOf = (metadata: Readonly<Record<string, string>> = {}, commonName?: st
  * read index.
  */
 function scene(
-  options: { clientCertAuth?: boolean; readIndexError?: RequestError; during?: (auth: AuthStore) => void } = {},
+  options: {
+    clientCertAuth?: boolean
+    readIndexError?: RequestError
+    during?: (auth: AuthStore) => void
+    /** Replaces the simple tokens that `login` issues. */
+    tokens?: TokenProvider
+    clock?: Clock
+    commitsNothing?: boolean
+  } = {},
 ) {
   const auth = new AuthStore(new RowCounter())
   const alarms = new Alarms(new RowCounter())
@@ -62,6 +73,7 @@ function scene(
   let rounds = 0
   const submit = (request: CommandRequest, finish: Finish, who: Caller | undefined): void => {
     proposed.push({ request, who })
+    if (options.commitsNothing) return
     index++
     const at = index
     setImmediate(() => {
@@ -76,17 +88,18 @@ function scene(
       finish(options.readIndexError, undefined)
     })
   }
+  const { clock = realClock } = options
   const access: Access = new Access({
     auth,
     leases: new Leases(new RowCounter()),
     alarms,
-    tokens,
+    tokens: options.tokens ?? tokens,
     passwords: plainPasswords(() => options.during?.(auth)),
     clientCertAuth: options.clientCertAuth ?? false,
     clients: new Clients(),
     changes: new AccessChanges(),
-    barrier: new BoundedBarrier({ clock: realClock, electionTimeoutMs: 60_000, hasLeader: () => true, linearize }),
-    clock: realClock,
+    barrier: new BoundedBarrier({ clock, electionTimeoutMs: 60_000, hasLeader: () => true, linearize }),
+    clock,
     logger: silentLogger,
     appliedIndex: () => index,
     isHaltedAlone: () => false,
@@ -310,8 +323,81 @@ test('authentication fails if the password changes during the comparison', async
 
 test('only an admin can have a password hashed', async () => {
   const at = scene()
-  const refused = at.access.hashPassword('x', callOf({ token: at.login('ann', 7) }))
+  const refused = at.access.hashPassword('ann', 'x', callOf({ token: at.login('ann', 7) }))
   await assert.rejects(refused, { reason: 'PermissionDenied' })
-  const hash = await at.access.hashPassword('x', callOf({ token: at.login('root', 8) }))
+  const hash = await at.access.hashPassword('ann', 'x', callOf({ token: at.login('root', 8) }))
   assert.equal(Buffer.from(hash, 'base64').toString(), 'hash of x')
+})
+
+function setHash(auth: AuthStore, hash: string): void {
+  auth.changePassword({ name: 'ann', password: '', hashedPassword: btoa(hash) })
+}
+
+async function hashForAnn(at: ReturnType<typeof scene>, password: string): Promise<string> {
+  return atob(await at.access.hashPassword('ann', password, callOf({ token: at.login('root', 8) })))
+}
+
+test('the current password keeps its hash, also if another member has just set it', async () => {
+  const at = scene()
+  assert.equal(await hashForAnn(at, 'secret'), 'secret')
+  at.elsewhere.push(() => setHash(at.auth, 'other'))
+  assert.equal(await hashForAnn(at, 'other'), 'other')
+  assert.equal(await hashForAnn(at, 'secret'), 'hash of secret')
+})
+
+test('a hash that is replaced during the comparison does not return', async () => {
+  assert.equal(await hashForAnn(scene({ during: (auth) => setHash(auth, 'other') }), 'secret'), 'hash of secret')
+})
+
+test('the current password gets a new hash if the stored one has another cost', async () => {
+  const at = scene()
+  setHash(at.auth, '$2b$04$salt')
+  assert.equal(await hashForAnn(at, '$2b$04$salt'), 'hash of salt')
+})
+
+test('a new watch catches up if its JWT is newer than the users of the member', async () => {
+  const secret = Buffer.from('secret')
+  const tokens = new JwtTokens({ signMethod: 'HS256', publicKey: undefined, privateKey: secret, ttlSeconds: 600 })
+  const { access, auth, elsewhere } = scene({ tokens })
+  const authorizeAt = (revision: number) => {
+    const token = tokens.issue({ user: 'ann', prefix: '', index: 0, revision }, { monotonicMs: 0, wallMs: Date.now() })
+    return access.authorize(callOf({ token }), { read: 'a', rangeEnd: '' }, 'untilRevoked')
+  }
+  assert.equal(authorizeAt(auth.revision), undefined)
+  elsewhere.push(() => auth.revokeRole('ann', 'r'))
+  assert.equal((await authorizeAt(auth.revision + 1))?.reason, 'PermissionDenied')
+})
+
+test('no login and no request accepts a password while tokens are off', async () => {
+  for (const quorum of [{}, { readIndexError: new RequestError('NoLeader') }]) {
+    const { access } = scene({ tokens: noTokens, ...quorum })
+    for (const scope of ['rescue', 'member'] as const)
+      await assert.rejects(access.authenticate('root', 'secret', callOf(), scope), { reason: 'AuthFailed' })
+    await assert.rejects(access.verifyPassword('root', 'secret', callOf()), { reason: 'AuthFailed' })
+  }
+})
+
+test('a login for a rescue is an ordinary one if the member has a quorum', async () => {
+  const { access, proposed } = scene()
+  assert.match(await access.authenticate('root', 'secret', callOf(), 'rescue'), /\.11$/)
+  assert.equal(proposed.length, 1)
+})
+
+test('without a quorum, only root logs in for a rescue, and its token expires like any other', async () => {
+  const clock = new SimulatedClock()
+  const { access, proposed } = scene({ clock, readIndexError: new RequestError('NoLeader') })
+  await assert.rejects(access.authenticate('ann', 'secret', callOf(), 'rescue'), { reason: 'PermissionDenied' })
+  const call = callOf({ token: await access.authenticate('root', 'secret', callOf(), 'rescue') })
+  assert.deepEqual([access.findUser(call), proposed], ['root', []])
+  await clock.advance(61_000)
+  assert.equal(access.findUser(call), undefined)
+})
+
+test('root logs in for a rescue if the quorum confirms reads, but commits nothing', async () => {
+  const clock = new SimulatedClock()
+  const { access, proposed } = scene({ clock, commitsNothing: true })
+  const login = access.authenticate('root', 'secret', callOf(), 'rescue')
+  while (proposed.length === 0) await new Promise(setImmediate)
+  await clock.advance(60_000)
+  assert.equal(access.findUser(callOf({ token: await login })), 'root')
 })

@@ -8,12 +8,15 @@
  *   commands out of the log. The member catches up with a read index only before it denies such a write.
  * - A linearizable read has caught up before it is checked.
  * - The leader judges renewals (see `leases/lease-calls.ts`).
+ * - A watch is judged again by each change that the member applies (see `stream-access.ts`), so it too catches up only before a denial.
  * - Other requests catch up first, as far as their `Freshness` requires.
  */
 
 import { randomInt } from 'node:crypto'
+import { defined } from '../../../base/assert.ts'
 import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
+import { haveSameCost } from '../../../platform/io/bcrypt.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
@@ -68,7 +71,7 @@ export interface AccessOptions extends AccessConfig {
   readonly logger: Logger
   readonly clients: Pick<Clients, 'identify'>
   readonly changes: Pick<AccessChanges, 'publish'>
-  readonly barrier: Pick<BoundedBarrier, 'wait'>
+  readonly barrier: Pick<BoundedBarrier, 'wait' | 'limit'>
   readonly appliedIndex: () => number
   /** Proposes a login, which has no caller. */
   readonly propose: (request: CommandRequest, finish: Finish) => void
@@ -196,7 +199,7 @@ export class Access implements AuthPort {
   }
 
   /** See `BoundedBarrier.wait`. */
-  tryToCatchUp(): Promise<void> | undefined {
+  tryToCatchUp(): Promise<boolean> | undefined {
     return this.#options.barrier.wait()
   }
 
@@ -334,6 +337,7 @@ export class Access implements AuthPort {
 
   authorize(call: Call, need: RequiredPermission, freshness: Freshness = 'recent'): ReturnType<AuthPort['authorize']> {
     if (!this.#mayBeEnabled(need === 'admin')) return undefined
+    if (freshness === 'untilRevoked' && this.#isPermittedLocally(call, need)) return undefined
     const caughtUp = this.#catchUpFor(call, freshness)
     if (caughtUp === undefined) return this.#authorizeNow(call, need)
     return caughtUp.then(
@@ -345,7 +349,14 @@ export class Access implements AuthPort {
     )
   }
 
-  #catchUpFor(call: Call, freshness: Freshness): Promise<void> | undefined {
+  /** False also if the token shows that this member lags. A change from before the login would then end the new stream. */
+  #isPermittedLocally(call: Call, need: RequiredPermission): boolean {
+    if (this.isTokenAhead(call) || this.#authorizeNow(call, need) !== undefined) return false
+    const caller = this.#identifyCaller(call)
+    return caller === undefined || caller.revision <= this.#auth.revision
+  }
+
+  #catchUpFor(call: Call, freshness: Freshness): Promise<unknown> | undefined {
     if (call.isTrusted) return undefined
     if (this.#auth.enabled && (freshness === 'current' || this.isTokenAhead(call))) return this.#catchUp()
     return freshness === 'local' ? undefined : this.tryToCatchUp()
@@ -443,19 +454,38 @@ export class Access implements AuthPort {
     return found
   }
 
-  async hashPassword(password: string, call: Call): Promise<string> {
+  async hashPassword(user: string, password: string, call: Call): Promise<string> {
     // Hashing is expensive, so it is only done for callers who may store the result.
     if ((await this.authorize(call, 'admin', 'local')) !== undefined) await this.require(call, 'admin', 'current')
-    const hash = await this.#options.passwords.hash(password, this.#requesterOf(call))
-    return Buffer.from(hash).toString('base64')
+    const newHash = await this.#options.passwords.hash(password, this.#requesterOf(call))
+    const storedHash = await this.#findStoredHash(user, password, newHash, call)
+    return Buffer.from(storedHash ?? newHash, 'latin1').toString('base64')
+  }
+
+  /**
+   * Returns the user's hash if it is a hash of this password. A hash with another cost does not count, because setting the
+   * password again is the only way to apply a new `--bcrypt-cost`.
+   *
+   * Another change can still be applied before the caller's command. That command then sets the requested password all the
+   * same, and ends the streams that were opened with the other one.
+   */
+  async #findStoredHash(user: string, password: string, newHash: string, call: Call): Promise<string | undefined> {
+    const readHash = (): string | undefined => this.#auth.user(user)?.password.toString('latin1')
+    await this.tryToCatchUp()
+    for (;;) {
+      const hash = readHash()
+      if (hash === undefined || !haveSameCost(hash, newHash)) return undefined
+      const matches = await this.#options.passwords.matches(password, hash, this.#requesterOf(call))
+      // The password may have changed during the comparison.
+      if (readHash() === hash) return matches ? hash : undefined
+    }
   }
 
   async authenticate(user: string, password: string, call: Call, scope: LoginScope = 'cluster'): Promise<string> {
-    if (scope === 'rescue') await this.tryToCatchUp()
-    if (scope !== 'cluster' || this.#options.isHaltedAlone())
-      return this.#authenticateLocally(user, password, call, scope)
-    const { tokens, logger } = this.#options
-    await this.#catchUp()
+    const { tokens, logger, barrier } = this.#options
+    const lacksQuorum = scope === 'member' || (scope === 'rescue' && !(await this.tryToCatchUp()))
+    if (lacksQuorum || this.#options.isHaltedAlone()) return this.#authenticateLocally(user, password, call, scope)
+    if (scope === 'cluster') await this.#catchUp()
     for (;;) {
       const checked = this.#auth.revision
       const rejection = await this.#checkPassword(user, password, call)
@@ -467,7 +497,11 @@ export class Access implements AuthPort {
       }
       if (!this.#isCallActive(call)) throw new RequestError('Canceled')
       const prefix = tokens.newPrefix()
-      const { index, revision } = await this.#login(user, prefix)
+      const committing = this.#login(user, prefix)
+      // A quorum whose disks hang confirms reads, but commits nothing.
+      const entry = await (scope === 'rescue' ? barrier.limit(committing) : committing)
+      if (entry === undefined) return this.#authenticateLocally(user, password, call, scope)
+      const { index, revision } = entry
       // Do not issue a token if the password may have changed during the comparison.
       if (checked === this.#auth.revision) return tokens.issue({ user, prefix, index, revision }, this.#now())
       logger.info('revision when password checked became stale; retrying')
@@ -479,7 +513,8 @@ export class Access implements AuthPort {
     const { revision } = this.#auth
     // This member still serves serializable reads, and the password may be outdated. Only root can save a snapshot.
     if (scope === 'rescue') throwIfFailed(this.#auth.checkAdmin({ username: user, revision }))
-    if (this.#local?.revision !== revision) this.#local = { tokens: new SimpleTokens(0, randomInt), revision }
+    const ttlSeconds = defined(this.#options.tokens.ttlSeconds, 'no password is accepted while tokens are off')
+    if (this.#local?.revision !== revision) this.#local = { tokens: new SimpleTokens(ttlSeconds, randomInt), revision }
     const { tokens } = this.#local
     const login = { user, prefix: tokens.newPrefix(), index: 0, revision }
     tokens.expire(this.#now())
@@ -490,6 +525,7 @@ export class Access implements AuthPort {
   async verifyPassword(user: string, password: string, call: Call): Promise<void> {
     const identity = this.findIdentity(user)
     throwIfFailed(await this.#checkPassword(user, password, call))
+    if (this.#options.tokens.ttlSeconds === undefined) throw new RequestError('AuthFailed')
     // The password may have changed during the comparison.
     if (this.recheck(identity, []) !== undefined) throw new RequestError('AuthFailed')
   }

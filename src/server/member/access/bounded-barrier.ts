@@ -20,12 +20,12 @@ export class BoundedBarrier {
   }
 
   /**
-   * Resolves once this member has applied everything that is committed now, or after an election timeout. Returns
-   * undefined without a leader, and while an earlier wait is overdue: a client that creates its watches one by one would
-   * otherwise wait that long for each.
+   * Resolves with true once this member has applied everything that is committed now, and with false after a failure or an
+   * election timeout. Returns undefined without a leader, and while an earlier wait is overdue: a client that sends its
+   * requests one by one would otherwise wait that long for each.
    * @throws RequestError `Stopped`, because the member's state may since have been replaced
    */
-  wait(): Promise<void> | undefined {
+  wait(): Promise<boolean> | undefined {
     const { clock, electionTimeoutMs, hasLeader, linearize } = this.#options
     if (this.#overdue > 0 || !hasLeader()) return undefined
     return new Promise((resolve, reject) => {
@@ -33,14 +33,22 @@ export class BoundedBarrier {
       const timer = clock.setTimer(electionTimeoutMs, () => {
         isOverdue = true
         this.#overdue++
-        resolve()
+        resolve(false)
       })
       linearize((error) => {
         timer.cancel()
         if (isOverdue) this.#overdue--
         if (error?.reason === 'Stopped') reject(error)
-        else resolve()
+        else resolve(error === undefined)
       })
     })
+  }
+
+  /** Resolves with the result of `work`, or with undefined after an election timeout. */
+  limit<T>(work: Promise<T>): Promise<T | undefined> {
+    const { clock, electionTimeoutMs } = this.#options
+    const timeout = Promise.withResolvers<undefined>()
+    const timer = clock.setTimer(electionTimeoutMs, () => timeout.resolve(undefined))
+    return Promise.race([work, timeout.promise]).finally(() => timer.cancel())
   }
 }

@@ -43,6 +43,11 @@ const newPassword: Step = {
   value: { name: 'ann', password: '', hashedPassword: btoa('new') },
 }
 
+const samePassword: Step = {
+  case: 'authUserChangePassword',
+  value: { name: 'ann', password: '', hashedPassword: btoa('old') },
+}
+
 /** Runs the event loop long enough for the hub to send what it can. */
 async function settle(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise(setImmediate)
@@ -89,12 +94,16 @@ async function startMember({ isEnabled = true } = {}) {
   await apply(grant('a', READWRITE), grant('b', READWRITE), grantRole('ann', 'r'), ...(isEnabled ? [enable] : []))
 
   const connection = {}
-  const watch = async (credential: 'token' | 'goToken' | 'certificate' | 'none', ...keys: string[]) => {
+  const watch = async (
+    credential: 'token' | 'goToken' | 'keelsonToken' | 'certificate' | 'none',
+    ...keys: string[]
+  ) => {
     const login = { user: 'ann', prefix: 'x', index: 1, revision: auth.revision }
     tokens.recordLogin(login, { monotonicMs: clock.monotonicMs(), wallMs: 0 })
     const stream = new FakeStream<WatchRequest, WatchResponseInit>({
-      ...((credential === 'token' || credential === 'goToken') && { token: tokens.issue(login) }),
+      ...(credential !== 'certificate' && credential !== 'none' && { token: tokens.issue(login) }),
       ...(credential === 'goToken' && { 'client-api-version': '3.6', 'user-agent': 'grpc-go/1.70' }),
+      ...(credential === 'keelsonToken' && { 'client-api-version': '3.7', 'user-agent': 'grpc-node-js/1.14' }),
     })
     Object.assign(stream, { connection })
     if (credential === 'certificate') Object.assign(stream, { commonName: 'ann' })
@@ -109,7 +118,9 @@ async function startMember({ isEnabled = true } = {}) {
       keys: stream.written.flatMap(({ events = [] }) => events.map(({ kv }) => kv?.key)),
       status: stream.failure?.message,
     })
-    return { stream, create, outcome }
+    const cancellations = () =>
+      stream.written.filter(({ canceled }) => canceled).map(({ watchId, cancelReason }) => [watchId, cancelReason])
+    return { stream, create, outcome, cancellations }
   }
   const catchUp = async (): Promise<void> => {
     for (const finish of leader.held.splice(0)) finish(undefined, undefined)
@@ -120,6 +131,7 @@ async function startMember({ isEnabled = true } = {}) {
 
 const retryable = errorTable.AccessChanged.text
 const denied = errorTable.PermissionDenied.text
+const deniedReason = `rpc error: code = PermissionDenied desc = ${denied}`
 const recreate = [deleteAnn, addUser('ann'), grantRole('ann', 'r')]
 
 /** The status with which a change ends a watch of `a`, for a token and for a certificate. */
@@ -132,6 +144,7 @@ const changes: Readonly<Record<string, readonly [Step[], string | undefined, str
   'a deleted user': [[deleteAnn], denied, denied],
   'a recreated user': [recreate, denied, denied],
   'a new password': [[newPassword], retryable, undefined],
+  'the same password': [[samePassword], undefined, undefined],
   'a new password while authentication is off': [
     [{ case: 'authDisable', value: {} }, newPassword, enable],
     retryable,
@@ -210,26 +223,92 @@ test('a stream that is full ends without the events that wait for it', async () 
   assert.deepEqual(outcome(), { keys: ['a'], status: retryable })
 })
 
-test('the creations of a stream wait together, and are judged by what the member then knows', async () => {
+/** What a batch does to a stream that watches `a` and `b`: the keys that it gets, its canceled watches, and its status. */
+const partialLosses: Readonly<Record<string, readonly [Step[], string[], number[], string | undefined]>> = {
+  'one range is lost': [[revoke('a'), 'a', 'b'], ['b'], [0], undefined],
+  'a range returns after a write': [[revoke('a'), 'a', grant('a', READ), 'a', 'b'], ['b'], [0], undefined],
+  'one of two lost ranges returns at once': [
+    [revoke('a'), revoke('b'), grant('b', READ), 'a', 'b'],
+    ['b'],
+    [0],
+    undefined,
+  ],
+  'the other range is lost after a write': [[revoke('a'), 'a', revoke('b'), 'b'], [], [], retryable],
+  'the password changes after a loss and a write': [[revoke('a'), 'a', newPassword, 'b'], [], [], retryable],
+  'the user is deleted after a loss and a write': [[revoke('a'), 'a', deleteAnn, 'b'], [], [], denied],
+}
+
+for (const [name, [steps, keys, canceledIds, status]] of Object.entries(partialLosses)) {
+  test(`a stream keeps exactly its permitted watches if ${name}`, async () => {
+    const { apply, watch } = await startMember()
+    const { outcome, cancellations } = await watch('token', 'a', 'b')
+    await apply(...steps)
+    assert.deepEqual(outcome(), { keys, status })
+    assert.deepEqual(
+      cancellations(),
+      canceledIds.map((id) => [id, deniedReason]),
+    )
+  })
+}
+
+test("only Keelson's client gets the cancellation of its last watch before its stream ends", async () => {
+  const { apply, watch } = await startMember()
+  const watches = [await watch('keelsonToken', 'a'), await watch('goToken', 'a')]
+  await apply(revoke('a'), 'a')
+  assert.deepEqual(
+    watches.map(({ cancellations, outcome }) => [cancellations(), outcome()]),
+    [
+      [[[0, deniedReason]], { keys: [], status: retryable }],
+      [[], { keys: [], status: retryable }],
+    ],
+  )
+})
+
+test('a full stream that loses a range later gets the waiting events of its other watch, and ends with that one', async () => {
+  const { apply, watch } = await startMember()
+  const { stream, outcome } = await watch('token', 'a', 'b')
+  stream.roomFor = 0
+  await apply('b')
+  await apply(revoke('a'), 'a', 'b')
+  assert.deepEqual(outcome().keys, ['b'])
+  stream.roomFor = Number.POSITIVE_INFINITY
+  stream.drain()
+  await settle()
+  await apply(revoke('b'), 'a', 'b')
+  assert.deepEqual(outcome(), { keys: ['b', 'b'], status: retryable })
+})
+
+test('a permitted watch does not wait for the leader, and gets nothing after a revocation that the member applies later', async () => {
+  const { apply, watch, leader } = await startMember()
+  leader.isHeld = true
+  const { stream, outcome } = await watch('token', 'a')
+  assert.deepEqual([stream.written.length, leader.held.length], [1, 0])
+  await apply('a')
+  await apply(revoke('a'), 'a')
+  assert.deepEqual(outcome(), { keys: ['a'], status: retryable })
+})
+
+test('denied creations wait together, and all are judged by what the member then knows', async () => {
   const { apply, watch, leader, catchUp } = await startMember()
   leader.isHeld = true
-  const { stream } = await watch('token', 'a', 'c', 'b')
-  assert.deepEqual([stream.written.length, leader.held.length], [0, 3])
+  const { stream } = await watch('token', 'c', 'a', 'd', 'b')
+  assert.deepEqual([stream.written.length, leader.held.length], [0, 2])
   await apply(revoke('a'), grant('c', READ))
   await catchUp()
   assert.deepEqual(
     stream.written.map(({ canceled }) => canceled),
-    [true, false, false],
+    [false, true, true, false],
   )
+  assert.equal(stream.failure, undefined)
 })
 
 test("Go's client reopens its streams if a change outdates its new token, unless it comes back with that token", async () => {
   const { apply, watch, leader, catchUp } = await startMember()
   leader.isHeld = true
-  const streams = [await watch('goToken', 'a'), await watch('goToken', 'a'), await watch('token', 'a')]
+  const streams = [await watch('goToken', 'c'), await watch('goToken', 'c'), await watch('token', 'c')]
   await apply(newPassword)
   await catchUp()
-  streams.push(await watch('goToken', 'a'))
+  streams.push(await watch('goToken', 'c'))
   await apply(newPassword)
   await catchUp()
   const rejected = `rpc error: code = Unauthenticated desc = ${errorTable.InvalidAuthToken.text}`
@@ -250,10 +329,11 @@ test("a new watch with an expired token leaves the other watches of Go's client 
 })
 
 test('a stream stops reading while many creations wait, and then serves all in order', async () => {
-  const { watch, leader, catchUp } = await startMember()
+  const { apply, watch, leader, catchUp } = await startMember()
   leader.isHeld = true
-  const { stream } = await watch('token', ...Array<string>(2_500).fill('a'))
+  const { stream } = await watch('token', ...Array<string>(2_500).fill('c'))
   assert.ok(stream.paused && leader.held.length < 2_500)
+  await apply(grant('c', READ))
   while (leader.held.length > 0) await catchUp()
   assert.deepEqual(
     stream.written.map(({ watchId }) => watchId),
@@ -261,21 +341,21 @@ test('a stream stops reading while many creations wait, and then serves all in o
   )
 })
 
-test('local state decides without a leader, after an election timeout, and until that wait is over', async () => {
+test('local state denies a watch without a leader, after an election timeout, and until that wait is over', async () => {
   const { watch, leader, clock, catchUp } = await startMember()
   Object.assign(leader, { isKnown: false, isHeld: true })
-  const { stream, create } = await watch('token', 'a')
+  const { stream, create } = await watch('token', 'c')
   const createdAfter = async (act: () => unknown): Promise<number> => {
     await act()
     await settle()
     return stream.written.length
   }
   leader.isKnown = true
-  assert.equal(await createdAfter(() => create('a')), 1)
+  assert.equal(await createdAfter(() => create('c')), 1)
   assert.equal(await createdAfter(() => clock.advance(electionTimeoutMs)), 2)
-  assert.equal(await createdAfter(() => create('a')), 3)
+  assert.equal(await createdAfter(() => create('c')), 3)
   await catchUp()
-  assert.equal(await createdAfter(() => create('a')), 3)
+  assert.equal(await createdAfter(() => create('c')), 3)
 })
 
 test('no watch waits while authentication is off', async () => {

@@ -24,7 +24,7 @@ export interface LeaseCallsOptions extends Pick<LessorOptions, 'clock' | 'leases
   readonly mayHaveUnappliedWrites: (id: bigint, withKeys: boolean) => boolean
   readonly auth: Pick<Access, 'checkRenewal'>
   /** Returns a promise if clients may know of a change of users or roles that this leader has not applied. */
-  readonly catchUpWithUsers: () => Promise<void> | undefined
+  readonly catchUpWithUsers: () => Promise<unknown> | undefined
   readonly lessor: Lessor
   readonly leadership: Leadership
   readonly requestTimeoutMs: number

@@ -107,6 +107,8 @@ class ProxiedWatch implements WatchStream {
   /** The ranges whose creation the source has yet to confirm, in order. */
   readonly #requested: KeyRange[] = []
   readonly #rangesById = new Map<number, WatchedRange>()
+  /** The revoked watchers whose cancellation the source has yet to confirm, with the reason for the client. */
+  readonly #revoked = new Map<number, string>()
   #onDrained: (() => void) | undefined
   #closed = false
 
@@ -125,6 +127,12 @@ class ProxiedWatch implements WatchStream {
 
   cancel(watchId: number): void {
     this.#write({ requestUnion: { case: 'cancelRequest', value: { watchId } } })
+  }
+
+  revoke(watchId: number, cancelReason: string): void {
+    this.#rangesById.delete(watchId)
+    this.#revoked.set(watchId, cancelReason)
+    this.cancel(watchId)
   }
 
   ranges(): Iterable<WatchedRange> {
@@ -158,7 +166,8 @@ class ProxiedWatch implements WatchStream {
     this.#source = source
     for (const request of this.#unsent.splice(0)) this.#write(request)
     while (!this.#closed) {
-      const message = toWatchMessage(await source.read())
+      const message = this.#applyRevocation(toWatchMessage(await source.read()))
+      if (message === undefined) continue
       const range = message.created ? this.#requested.shift() : undefined
       if (message.canceled) this.#rangesById.delete(message.watchId)
       else if (range !== undefined) this.#rangesById.set(message.watchId, { ...range, id: message.watchId })
@@ -167,6 +176,15 @@ class ProxiedWatch implements WatchStream {
         this.#onDrained = resolve
       })
     }
+  }
+
+  /** Drops the messages of a revoked watcher, except for its cancellation. */
+  #applyRevocation(message: WatchMessage): WatchMessage | undefined {
+    const cancelReason = this.#revoked.get(message.watchId)
+    if (cancelReason === undefined) return message
+    if (!message.canceled) return undefined
+    this.#revoked.delete(message.watchId)
+    return { ...message, cancelReason }
   }
 }
 

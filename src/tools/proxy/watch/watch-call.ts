@@ -22,7 +22,6 @@ import {
 import { EventType } from '../../../generated/mvccpb/kv.ts'
 import { LoginRetry } from '../../../protocols/api/calls/login-retry.ts'
 import { type BidiStream, failure, type Handlers } from '../../../protocols/api/calls/service.ts'
-import { stallsAtRejectedWatch } from '../../../protocols/api/calls/stream-access.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
 import type { Namespace } from '../namespace.ts'
 import type { EventBatch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'
@@ -222,8 +221,8 @@ class WatchCall {
       this.#stream.end(toClientError(callError(error), this.#stream))
       return
     }
-    if (reason === 'PermissionDenied' && !(this.#watchers.size > 1 && stallsAtRejectedWatch(this.#stream))) {
-      // As at a member. The Go client reports no reason for a watch that is canceled after its creation.
+    if (reason === 'PermissionDenied' && this.#watchers.size === 1) {
+      // As at a member, the stream ends with its last watch. The Go client reports no reason for a watch that is canceled after its creation.
       this.#stream.end(new RequestError('AccessChanged'))
       return
     }
