@@ -52,12 +52,12 @@ function readCost(job: BcryptJob): number {
 }
 
 /** A hash has the form `$2b$COST$...`. */
-function readCostField(hash: string): string | undefined {
-  return hash.split('$')[2]
+function readCost(hash: string): number {
+  return Number(hash.split('$')[2])
 }
 
-export function haveSameCost(hash: string, other: string): boolean {
-  return readCostField(hash) === readCostField(other)
+export function hasLowerCost(hash: string, other: string): boolean {
+  return readCost(hash) < readCost(other)
 }
 
 class BcryptWorkers implements Bcrypt {

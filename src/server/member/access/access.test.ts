@@ -29,10 +29,10 @@ import { Access } from './access.ts'
 import { BoundedBarrier } from './bounded-barrier.ts'
 import { KeyReads } from './key-reads.ts'
 
-/** A fake whose hashes contain the plain password, and have no cost. `during` runs during each comparison. */
+/** A fake whose hashes contain the plain password, or have the cost 10 if it looks like a hash. `during` runs during each comparison. */
 function plainPasswords(during: () => void): Passwords {
   return {
-    hash: async (password) => `hash of ${password.replace(/^\$2b\$\d+\$/, '')}`,
+    hash: async (password) => (password.startsWith('$2b$') ? '$2b$10$new' : `hash of ${password}`),
     waiting: 0,
     matches: async (password, hash) => {
       during()
@@ -349,10 +349,15 @@ test('a hash that is replaced during the comparison does not return', async () =
   assert.equal(await hashForAnn(scene({ during: (auth) => setHash(auth, 'other') }), 'secret'), 'hash of secret')
 })
 
-test('the current password gets a new hash if the stored one has another cost', async () => {
-  const at = scene()
-  setHash(at.auth, '$2b$04$salt')
-  assert.equal(await hashForAnn(at, '$2b$04$salt'), 'hash of salt')
+test('the current password gets a new hash only if the stored one has a lower cost', async () => {
+  for (const [stored, expected] of [
+    ['$2b$04$salt', '$2b$10$new'],
+    ['$2b$12$salt', '$2b$12$salt'],
+  ] as const) {
+    const at = scene()
+    setHash(at.auth, stored)
+    assert.equal(await hashForAnn(at, stored), expected)
+  }
 })
 
 test('a new watch catches up if its JWT is newer than the users of the member', async () => {
