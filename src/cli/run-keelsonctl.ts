@@ -17,6 +17,10 @@ export async function runKeelsonctl({ isKubectlPlugin, saveCodeCache }: Invocati
     if (error.code !== 'EPIPE') throw error
     process.exit(0)
   })
+  // After SIGHUP, the terminal or the reader of stderr may be gone. A lost message must not crash `lock` while its job still works.
+  process.stderr.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EIO' && error.code !== 'EPIPE') throw error
+  })
   requireUtf8Arguments(['ETCDCTL_', 'KEELSONCTL_'], 128)
   const invoked = isKubectlPlugin ? kubectlPlugin : { ...program, isEtcdctl: invokedName === 'etcdctl' }
   const words = process.argv.slice(2)

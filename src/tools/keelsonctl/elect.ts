@@ -1,6 +1,8 @@
 /** `elect`: campaigns in an election, or observes its leader. */
 
+import { type Grant, runOnce, unwrap } from '../../client/exclusive.ts'
 import { getRequest } from '../../client/kv-messages.ts'
+import { defaultTtlSeconds } from '../../client/session.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool } from '../../platform/command-line/flags.ts'
@@ -17,7 +19,7 @@ export const elect = command({
   summary: 'Campaigns in an election among clients, or follows its leader',
   examples: ['elect scheduler 10.0.0.7:9000', 'elect -l scheduler'],
   description: `Campaigns with a proposal, such as an address: waits to be elected, prints the key, and remains leader until
-interrupted. With -l, prints the current leader and every change of leader.`,
+interrupted. Exits with 1 if its key or lease is deleted. With -l, prints the current leader and every change of leader.`,
   flags: { listen: bool('print each new leader instead of campaigning', false, 'l') },
   async run({ session, flags, args }) {
     session.rejectFormats('table')
@@ -44,11 +46,14 @@ async function observe(session: Session, name: string): Promise<void> {
 
 async function campaign(session: Session, name: string, proposal: string): Promise<void> {
   const client = await session.client()
-  using interrupt = new Interrupt()
-  await using owner = await client.session()
-  await using leadership = await owner.election(name).campaign(proposal, { signal: interrupt.signal })
-  const response = await client.call(KvService.methods.range, getRequest(leadership.key, {}))
-  await session.print(rangeReport(response, { hex: session.globals.hex }))
-  await Promise.race([whenAborted(interrupt.signal), whenAborted(owner.lost)])
-  if (owner.lost.aborted) throw new Failure(ExitCode.Error, 'elect: session expired', { cause: owner.lost.reason })
+  using interrupt = new Interrupt({ handlesHangUp: true })
+  const lead = async ({ key, lost }: Grant): Promise<void> => {
+    const response = await client.call(KvService.methods.range, getRequest(key, {}))
+    await session.print(rangeReport(response, { hex: session.globals.hex }))
+    await Promise.race([whenAborted(interrupt.signal), whenAborted(lost)])
+    if (lost.aborted) throw new Failure(ExitCode.Error, 'elect: session expired', { cause: lost.reason })
+  }
+  const options = { ttlSeconds: defaultTtlSeconds, value: proposal, signal: interrupt.signal }
+  const { result } = await runOnce(client, name, (_, grant) => lead(grant), options)
+  unwrap(result)
 }

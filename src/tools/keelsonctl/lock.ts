@@ -7,9 +7,9 @@ import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, integer } from '../../platform/command-line/flags.ts'
 import { whenAborted } from '../../platform/io/clock.ts'
-import { startProgram, terminateInOrder, terminateTree } from './shared/child.ts'
 import { command } from './shared/command.ts'
 import { Interrupt } from './shared/interrupt.ts'
+import { Job } from './shared/job.ts'
 import { rangeReport } from './shared/kv-report.ts'
 import type { Session } from './shared/session.ts'
 
@@ -18,6 +18,9 @@ interface LockContext {
   readonly interrupt: Interrupt
   readonly isKeptRunning: boolean
 }
+
+/** Processes that outlive the program by less are not mentioned. */
+const quietWaitMs = 1000
 
 export const lock = command({
   name: 'lock',
@@ -28,6 +31,9 @@ export const lock = command({
 
 If a program is given, runs it while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and exits with
 its exit code. Put '--' before a program that has flags. If the owner dies, the lock is released after --ttl seconds.
+
+After SIGTERM or SIGHUP, the program gets SIGTERM. After these signals and Ctrl-C, and if a signal kills the program, the lock is
+held until the processes that the program has started have exited too. A further signal sends SIGTERM to those that remain.
 
 The lock is lost if its key or lease is deleted, or if no member renews the lease for --ttl seconds. The program and the processes
 that it has started then get SIGTERM, and the command exits with 1 once the program has exited.`,
@@ -40,7 +46,7 @@ that it has started then get SIGTERM, and the command exits with 1 once the prog
     const [name, ...program] = args
     if (name === undefined) throw badArguments('lock takes a lock name argument and an optional command to execute')
     const client = await session.client()
-    using interrupt = new Interrupt()
+    using interrupt = new Interrupt({ handlesHangUp: true })
     const context = { session, interrupt, isKeptRunning: flags['keep-running'] }
     const { result, loss } = await runOnce(
       client,
@@ -73,19 +79,36 @@ async function runLocked(
   [program = '', ...args]: readonly string[],
 ): Promise<number> {
   const environment = { ...session.environment, ETCD_LOCK_KEY: key, ETCD_LOCK_REV: String(revision) }
-  const { child, ended } = await startProgram(program, args, environment)
+  using job = await Job.start(program, args, environment, 'ETCD_LOCK_KEY')
   const reportDenied = (pids: readonly number[]): void => {
     if (pids.length > 0) session.printStderr(`not permitted to signal these of its processes: ${pids.join(', ')}`)
   }
-  // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
-  void whenAborted(interrupt.signal).then(async () => {
-    if (interrupt.receivedSignal === 'SIGTERM') reportDenied(await terminateInOrder(child, ended))
-  })
-  const isLost = await Promise.race([ended.then(() => false), whenAborted(lost).then(() => true)])
-  if (!isLost) return ended
+  interrupt.onSignal = (name) => {
+    // Ctrl-C need not be forwarded, because the terminal sends it to the whole foreground process group.
+    if (name === 'SIGINT') return
+    // A closed terminal, `timeout` and systemd each send two signals, and a second SIGTERM makes many programs skip their cleanup.
+    interrupt.onSignal = undefined
+    void job.terminateInOrder().then(reportDenied)
+  }
+
+  const waitForJob = async (): Promise<boolean> => {
+    await job.ended
+    // A program that exits by itself may leave a process behind on purpose.
+    if (!interrupt.signal.aborted && !job.wasKilled) return true
+    if (await job.waitForProcesses(AbortSignal.any([lost, AbortSignal.timeout(quietWaitMs)]))) return true
+    if (lost.aborted) return false
+    interrupt.onSignal = () => reportDenied(job.terminateAtOnce())
+    const pids = job.listProcesses()
+    const list = pids.length > 0 ? `: ${pids.join(', ')}` : ''
+    session.printStderr(`${program} has exited, and the lock is held until its processes have exited too${list}`)
+    return job.waitForProcesses(lost)
+  }
+  const hasFinished = await Promise.race([waitForJob(), whenAborted(lost).then(() => false)])
+  if (hasFinished) return job.ended
+
   const outcome = isKeptRunning ? 'another client may now hold it' : 'sending it SIGTERM'
-  const denied = isKeptRunning ? [] : terminateTree(child)
+  const denied = isKeptRunning ? [] : job.terminateAtOnce()
   session.printStderr(`the lock is lost while ${program} is still running: ${outcome}`)
   reportDenied(denied)
-  return ended
+  return job.ended
 }

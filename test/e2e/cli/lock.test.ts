@@ -1,4 +1,4 @@
-/** What `keelsonctl lock -- PROGRAM` does when it loses its lock, and which faults do not count as a loss. */
+/** How long `keelsonctl lock -- PROGRAM` holds its lock, what it does when it loses the lock, and which faults do not count as a loss. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { withDeadline } from '../../support/deadline.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
-import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
+import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 let single: TestCluster
 let client: Client
@@ -28,8 +28,13 @@ after(async () => {
 /** A script whose current command is a process of its own. It exits with 0 once that process, whose PID it prints, gets SIGUSR1. */
 const script = `sh -c 'trap "exit 0" USR1; echo $ETCD_LOCK_KEY $$; while :; do sleep 0.1; done'; echo finished`
 
-async function runScript(t: TestContext, { endpoints }: TestCluster, ...flags: string[]) {
-  const args = [`--endpoints=${endpoints}`, '--dial-timeout=60s', 'lock', ...flags, t.name, '--', 'sh', '-c', script]
+function runScript(t: TestContext, cluster: TestCluster, ...flags: string[]) {
+  return runProgram(t, cluster, ['sh', '-c', script], flags)
+}
+
+/** The program must print the lock's key and a PID. */
+async function runProgram(t: TestContext, { endpoints }: TestCluster, program: string[], flags: string[] = []) {
+  const args = [`--endpoints=${endpoints}`, '--dial-timeout=60s', 'lock', ...flags, t.name, '--', ...program]
   const child = spawn(process.execPath, [keelsonctlProgram, ...args], { env: minimalEnv, detached: true })
   let isRunning = true
   t.after(() => isRunning && process.kill(-Number(child.pid), 'SIGKILL'))
@@ -44,6 +49,8 @@ async function runScript(t: TestContext, { endpoints }: TestCluster, ...flags: s
   })
   return {
     key,
+    pid: Number(pid),
+    child,
     stderr: () => stderr,
     terminate: () => child.kill('SIGTERM'),
     finish: () => process.kill(Number(pid), 'SIGUSR1'),
@@ -74,6 +81,73 @@ test("SIGTERM for the command also stops a script's current command, which would
   run.terminate()
   const { status, stdout } = await run.ended()
   assert.deepEqual([status, stdout], [255, ''])
+})
+
+/** Survives every signal that asks it to stop, as a command that is still finishing its work does. Its argument is the lock's key. */
+const stubborn = `trap "" TERM HUP INT; trap "exit 0" USR1; echo $0 $$; while :; do sleep 0.1; done`
+const inShell = (prefix = ''): string[] => ['sh', '-c', `${prefix} sh -c '${stubborn}' "$ETCD_LOCK_KEY"; echo finished`]
+/** Node.js closes the inherited descriptors for its children. */
+const inNode = [
+  process.execPath,
+  '--eval',
+  `child_process.spawn('sh', ['-c', '${stubborn}', process.env.ETCD_LOCK_KEY], { stdio: 'inherit' })`,
+]
+const waitMessage = /has exited, and the lock is held until its processes have exited too/
+
+for (const [signal, target, name, program] of [
+  ['SIGTERM', 'the command', 'a script', inShell()],
+  ['SIGHUP', 'the command', 'a script', inShell()],
+  ['SIGTERM', 'the process group', 'a script that clears the environment', inShell('env -i')],
+  ['SIGHUP', 'the process group', 'a program that closes descriptors', inNode],
+  ['SIGINT', 'the process group', 'a program that closes descriptors', inNode],
+] as const)
+  test(`after ${signal} for ${target}, the lock is held until the last process of ${name} has exited`, async (t) => {
+    const run = await runProgram(t, single, [...program])
+    process.kill(target === 'the command' ? Number(run.child.pid) : -Number(run.child.pid), signal)
+    await eventually('the command waits', () => waitMessage.test(run.stderr()))
+    assert.match(run.stderr(), new RegExp(`\\b${run.pid}\\b`))
+    assert.equal((await client.kv.get(run.key)).count, 1)
+    run.finish()
+    assert.equal((await run.ended()).status, 255)
+    assert.equal((await client.kv.get(run.key)).count, 0)
+  })
+
+/** The shell leaves a process behind, which then has another parent, and runs `rest`. */
+const leaving = (rest: string): string[] => [
+  'sh',
+  '-c',
+  `(sh -c 'trap "exit 0" USR1; echo $ETCD_LOCK_KEY $$; while :; do sleep 0.1; done' &); ${rest}`,
+]
+
+test('a process that outlives a killed program keeps the lock, until SIGTERM for the command stops it', async (t) => {
+  const run = await runProgram(t, single, leaving('kill -KILL $$'))
+  await eventually('the command waits', () => waitMessage.test(run.stderr()))
+  run.terminate()
+  assert.equal((await run.ended()).status, 255)
+})
+
+test('a process that a program leaves behind on purpose does not keep the lock', async (t) => {
+  const run = await runProgram(t, single, leaving('exit 0'))
+  await eventually('the command exits', () => run.child.exitCode === 0)
+  assert.equal((await client.kv.get(run.key)).count, 0)
+  run.finish()
+  await run.ended()
+})
+
+test('elect exits when its key is deleted, as a waiting candidate and as the leader', async (t) => {
+  const campaign = () => runKeelsonctl([`--endpoints=${single.endpoints}`, 'elect', t.name, 'me'])
+  const waitForKey = (position: number) =>
+    eventually('the candidate is queued', async () => {
+      const { kvs } = await client.kv.get(`${t.name}/`, { prefix: true, sortBy: 'createRevision', order: 'ascending' })
+      return kvs[position]?.key
+    })
+  const leader = campaign()
+  const leaderKey = await waitForKey(0)
+  const candidate = campaign()
+  await client.kv.delete(await waitForKey(1))
+  assert.equal((await candidate).status, 1)
+  await client.kv.delete(leaderKey)
+  assert.equal((await leader).status, 1)
 })
 
 test('with --keep-running, the script finishes without its lock', async (t) => {
