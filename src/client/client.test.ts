@@ -7,9 +7,11 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { compiledUrl } from '../../test/support/compiled.ts'
+import { eventually } from '../../test/support/eventually.ts'
 import { FakeServer, streamHandler, unaryHandler } from '../../test/support/fakes/server.ts'
 import { Code, RequestError } from '../base/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
+import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../generated/etcdserverpb/maintenance.ts'
@@ -624,4 +626,60 @@ test('a client that is closed while it dials lets the process exit', async () =>
   const args = ['--input-type=module', '--eval', program]
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 })
   assert.equal(stdout, 'Canceled\n')
+})
+
+test('a session that is closed during an outage is revoked afterwards, if it has granted its lease', async () => {
+  let isDown = true
+  const revoked: bigint[] = []
+  await using server = await FakeServer.start(
+    unaryHandler(LeaseService.methods.leaseGrant, () => ({ header, id: 5n, ttl: 3600 })),
+    streamHandler(
+      LeaseService.methods.leaseKeepAlive,
+      ({ send }) =>
+        ({ id }) =>
+          send({ header, id, ttl: 3600 }),
+    ),
+    unaryHandler(LeaseService.methods.leaseRevoke, ({ id }) => {
+      if (isDown) throw new RequestError('DeadlineExceeded')
+      revoked.push(id)
+      return { header }
+    }),
+  )
+  await using client = new Client({ endpoints: server.endpoint, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+  await (await client.session({ leaseId: 6n })).close()
+  await (await client.session()).close()
+  const countAttempts = () => server.calls.filter((path) => path === LeaseService.methods.leaseRevoke.path).length
+  await eventually('a retry fails too', () => countAttempts() > 2)
+  isDown = false
+  await eventually('a lease is revoked', () => revoked.length > 0)
+  assert.deepEqual(revoked, [5n])
+})
+
+test('the revocations that wait for the end of an outage let the process exit', async () => {
+  await using server = await FakeServer.start(
+    unaryHandler(LeaseService.methods.leaseGrant, () => ({ header, id: 5n, ttl: 3600 })),
+    streamHandler(
+      LeaseService.methods.leaseKeepAlive,
+      ({ send }) =>
+        ({ id }) =>
+          send({ header, id, ttl: 3600 }),
+    ),
+    unaryHandler(ClusterService.methods.memberList, noLeader),
+    unaryHandler(LeaseService.methods.leaseRevoke, () => {
+      throw new RequestError('DeadlineExceeded')
+    }),
+  )
+  // The program has other work until its stdin closes, and leaves its clients open.
+  const program = `
+    import { Client } from ${JSON.stringify(compiledUrl('src/client/index.ts'))}
+    for (let i = 0; i < 3; i++) {
+      const client = new Client({ endpoints: '${server.endpoint}', dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
+      await (await client.session()).close()
+    }
+    process.stdin.resume()`
+  const run = promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program], { timeout: 120_000 })
+  const countAttempts = () => server.calls.filter((path) => path === LeaseService.methods.leaseRevoke.path).length
+  await eventually('the retries have started', () => countAttempts() > 3)
+  run.child.stdin?.end()
+  await run
 })

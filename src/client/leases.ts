@@ -9,6 +9,7 @@ import { KeepAlive, type KeepAliveOptions, type Renewal, renewOnce } from './kee
 import { KeyPrefix } from './key-prefix.ts'
 import { wireId, wireLease } from './keys.ts'
 import { type CallOptions, callRules } from './options.ts'
+import { revokeAfterOutage } from './revocations.ts'
 import type { Transport } from './transport.ts'
 
 export interface Lease {
@@ -65,6 +66,11 @@ export class Leases {
     return headerOrDefault(
       (await this.#transport.call(LeaseService.methods.leaseRevoke, { id: wireId('lease', id) }, options)).header,
     )
+  }
+
+  /** For `Session`: repeats a revocation that an outage has prevented, until the cluster returns or the client is closed. */
+  revokeAfterOutage(id: bigint): void {
+    revokeAfterOutage(this.#transport, wireId('lease', id))
   }
 
   async timeToLive(

@@ -62,7 +62,7 @@ export class Registration implements AsyncDisposable {
     }
   }
 
-  /** Deletes the key by revoking its lease. If the cluster is unreachable, the key expires after its TTL. */
+  /** Deletes the key by revoking its lease. During an outage, the key is deleted once the cluster returns. */
   async close(): Promise<void> {
     this.#scope.abort()
     await this.#done

@@ -10,7 +10,7 @@ import { checkOptions, must, type OptionRules } from './arguments.ts'
 import { AbortScope } from './background.ts'
 import type { Client } from './client.ts'
 import { Election } from './election.ts'
-import { codeOf } from './errors.ts'
+import { codeOf, isTransient } from './errors.ts'
 import type { KeepAlive } from './keep-alive.ts'
 import { wireId } from './keys.ts'
 import { Mutex } from './mutex.ts'
@@ -41,11 +41,14 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
   /** Aborts when the session stops renewing its lease: when it is lost, orphaned or closed. */
   readonly ended: AbortSignal
   readonly #alive: KeepAlive
+  /** False for a lease that the caller has supplied, and may have handed to another owner by the end of an outage. */
+  readonly #ownsLease: boolean
 
-  private constructor(client: C, leaseId: bigint, ttlSeconds?: number) {
+  private constructor(client: C, leaseId: bigint, grantedTtlSeconds?: number) {
     this.client = client
     this.leaseId = leaseId
-    this.#alive = client.leases.keepAlive(leaseId, { ttlSeconds })
+    this.#ownsLease = grantedTtlSeconds !== undefined
+    this.#alive = client.leases.keepAlive(leaseId, { ttlSeconds: grantedTtlSeconds })
     const ended = new AbortScope(this.#alive.lost)
     void this.#alive.done.then(() => ended.abort())
     this.ended = ended.signal
@@ -83,14 +86,18 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
     await this.#alive.close()
   }
 
-  /** Revokes the lease, which releases everything the session holds. */
+  /**
+   * Revokes the lease, which releases everything the session holds. During an outage, a session that has granted its own lease
+   * leaves the revocation to the background, where it keeps no process alive.
+   */
   async close(): Promise<void> {
     await this.orphan()
     try {
       await this.client.leases.revoke(this.leaseId)
     } catch (error) {
-      // Ignore RPC errors: the lease is either gone already or will expire by itself.
       if (codeOf(error) === undefined) throw error
+      // After any other RPC error, the lease is either gone already or will expire by itself.
+      if (this.#ownsLease && isTransient(error)) this.client.leases.revokeAfterOutage(this.leaseId)
     }
   }
 
