@@ -100,7 +100,7 @@ export const ChangeAction = {
   CREATE: 1,
   UPDATE: 2,
   DELETE: 3,
-  /** The lease of the old value has expired, or `has_live_lease` is set. */
+  /** The lease of the old value has expired, or `has_live_lease` or `is_released_lock` is set. */
   SKIP: 4,
 } as const
 /** From the wire any int32 may arrive in its place. */
@@ -3804,7 +3804,7 @@ export interface Revert {
   readonly wholeGrowth: EditGrowth | undefined
   /**
    * Also delete or overwrite the keys that now have a lease. Otherwise they are skipped, unless they existed without a lease
-   * at `revision`.
+   * at `revision`. Also recreate the deleted keys of locks and elections.
    */
   readonly includeLeased: boolean
   /** Cover the keys that the caller may read. Otherwise the caller must be able to read the whole prefix. */
@@ -4977,8 +4977,10 @@ export interface KeyChange {
   readonly afterBytes: number
   /** Shortly before the first byte that differs. Both values are equal up to here. */
   readonly offset: number
-  /** The key is skipped because it now has a lease. */
+  /** The key is skipped because it now has a lease, or it is a released lock whose lease still exists. */
   readonly hasLiveLease: boolean
+  /** The key is skipped because it belonged to a lock or an election, and has been deleted. */
+  readonly isReleasedLock: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4991,6 +4993,7 @@ export interface KeyChangeInit {
   readonly afterBytes?: number | undefined
   readonly offset?: number | undefined
   readonly hasLiveLease?: boolean | undefined
+  readonly isReleasedLock?: boolean | undefined
 }
 
 export const KeyChange: Codec<KeyChange, KeyChangeInit> = {
@@ -5049,6 +5052,9 @@ export function sizeKeyChange(m: KeyChangeInit): number {
   if (m.hasLiveLease !== undefined && m.hasLiveLease) {
     bytes += 1 + 1
   }
+  if (m.isReleasedLock !== undefined && m.isReleasedLock) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -5086,6 +5092,10 @@ export function writeKeyChange(m: KeyChangeInit, buffer: Buffer, start: number):
     buffer[at++] = 64
     at = writeBool(buffer, at, m.hasLiveLease)
   }
+  if (m.isReleasedLock !== undefined && m.isReleasedLock) {
+    buffer[at++] = 72
+    at = writeBool(buffer, at, m.isReleasedLock)
+  }
   return at
 }
 
@@ -5098,6 +5108,7 @@ const fieldsOfKeyChange: FieldNames = {
   6: 'after_bytes',
   7: 'offset',
   8: 'has_live_lease',
+  9: 'is_released_lock',
 }
 
 export function readKeyChange(r: Reader): KeyChange {
@@ -5109,6 +5120,7 @@ export function readKeyChange(r: Reader): KeyChange {
   let afterBytes: number = 0
   let offset: number = 0
   let hasLiveLease: boolean = false
+  let isReleasedLock: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5137,11 +5149,14 @@ export function readKeyChange(r: Reader): KeyChange {
       case 64:
         hasLiveLease = r.bool()
         break
+      case 72:
+        isReleasedLock = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.KeyChange', fieldsOfKeyChange)
     }
   }
-  return { key, action, before, after, beforeBytes, afterBytes, offset, hasLiveLease }
+  return { key, action, before, after, beforeBytes, afterBytes, offset, hasLiveLease, isReleasedLock }
 }
 
 export function createKeyChange(init?: KeyChangeInit): KeyChange {
@@ -5154,6 +5169,7 @@ export function createKeyChange(init?: KeyChangeInit): KeyChange {
     afterBytes: init?.afterBytes ?? 0,
     offset: init?.offset ?? 0,
     hasLiveLease: init?.hasLiveLease ?? false,
+    isReleasedLock: init?.isReleasedLock ?? false,
   }
 }
 
@@ -5167,6 +5183,7 @@ export function toJsonKeyChange(m: KeyChangeInit, _lists?: ListsToJson): JsonObj
   if (m.afterBytes !== undefined && m.afterBytes !== 0) json['after_bytes'] = m.afterBytes
   if (m.offset !== undefined && m.offset !== 0) json['offset'] = m.offset
   if (m.hasLiveLease !== undefined && m.hasLiveLease) json['has_live_lease'] = m.hasLiveLease
+  if (m.isReleasedLock !== undefined && m.isReleasedLock) json['is_released_lock'] = m.isReleasedLock
   return json
 }
 
@@ -5182,6 +5199,10 @@ export function fromJsonKeyChange(json: unknown, depth = 0): KeyChange {
     afterBytes: fromUint32(pick(from, 'after_bytes', 'afterBytes'), 'keelson.explorer.KeyChange.after_bytes'),
     offset: fromUint32(pick(from, 'offset', 'offset'), 'keelson.explorer.KeyChange.offset'),
     hasLiveLease: fromBool(pick(from, 'has_live_lease', 'hasLiveLease'), 'keelson.explorer.KeyChange.has_live_lease'),
+    isReleasedLock: fromBool(
+      pick(from, 'is_released_lock', 'isReleasedLock'),
+      'keelson.explorer.KeyChange.is_released_lock',
+    ),
   }
 }
 
@@ -5208,6 +5229,8 @@ export interface EditResponse {
    * namespace drops both fields.
    */
   readonly knowsIncludeLeased: boolean
+  /** True if the member skips released locks. A member of release 0.9 recreates them. */
+  readonly knowsReleasedLocks: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -5222,6 +5245,7 @@ export interface EditResponseInit {
   readonly isNamespaced?: boolean | undefined
   readonly namespaceHash?: string | undefined
   readonly knowsIncludeLeased?: boolean | undefined
+  readonly knowsReleasedLocks?: boolean | undefined
 }
 
 export const EditResponse: Codec<EditResponse, EditResponseInit> = {
@@ -5288,6 +5312,9 @@ export function sizeEditResponse(m: EditResponseInit): number {
   if (m.knowsIncludeLeased !== undefined && m.knowsIncludeLeased) {
     bytes += 1 + 1
   }
+  if (m.knowsReleasedLocks !== undefined && m.knowsReleasedLocks) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -5338,6 +5365,10 @@ export function writeEditResponse(m: EditResponseInit, buffer: Buffer, start: nu
     buffer[at++] = 80
     at = writeBool(buffer, at, m.knowsIncludeLeased)
   }
+  if (m.knowsReleasedLocks !== undefined && m.knowsReleasedLocks) {
+    buffer[at++] = 88
+    at = writeBool(buffer, at, m.knowsReleasedLocks)
+  }
   return at
 }
 
@@ -5352,6 +5383,7 @@ const fieldsOfEditResponse: FieldNames = {
   8: 'is_namespaced',
   9: 'namespace_hash',
   10: 'knows_include_leased',
+  11: 'knows_released_locks',
 }
 
 export function readEditResponse(r: Reader): EditResponse {
@@ -5365,6 +5397,7 @@ export function readEditResponse(r: Reader): EditResponse {
   let isNamespaced: boolean = false
   let namespaceHash: string = ''
   let knowsIncludeLeased: boolean = false
+  let knowsReleasedLocks: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5408,11 +5441,26 @@ export function readEditResponse(r: Reader): EditResponse {
       case 80:
         knowsIncludeLeased = r.bool()
         break
+      case 88:
+        knowsReleasedLocks = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditResponse', fieldsOfEditResponse)
     }
   }
-  return { header, changes, unchanged, digest, next, growth, hazard, isNamespaced, namespaceHash, knowsIncludeLeased }
+  return {
+    header,
+    changes,
+    unchanged,
+    digest,
+    next,
+    growth,
+    hazard,
+    isNamespaced,
+    namespaceHash,
+    knowsIncludeLeased,
+    knowsReleasedLocks,
+  }
 }
 
 export function createEditResponse(init?: EditResponseInit): EditResponse {
@@ -5427,6 +5475,7 @@ export function createEditResponse(init?: EditResponseInit): EditResponse {
     isNamespaced: init?.isNamespaced ?? false,
     namespaceHash: init?.namespaceHash ?? '',
     knowsIncludeLeased: init?.knowsIncludeLeased ?? false,
+    knowsReleasedLocks: init?.knowsReleasedLocks ?? false,
   }
 }
 
@@ -5443,6 +5492,7 @@ export function toJsonEditResponse(m: EditResponseInit, lists: ListsToJson = eag
   if (m.isNamespaced !== undefined && m.isNamespaced) json['is_namespaced'] = m.isNamespaced
   if (m.namespaceHash !== undefined && m.namespaceHash !== '') json['namespace_hash'] = m.namespaceHash
   if (m.knowsIncludeLeased !== undefined && m.knowsIncludeLeased) json['knows_include_leased'] = m.knowsIncludeLeased
+  if (m.knowsReleasedLocks !== undefined && m.knowsReleasedLocks) json['knows_released_locks'] = m.knowsReleasedLocks
   return json
 }
 
@@ -5467,6 +5517,10 @@ export function fromJsonEditResponse(json: unknown, depth = 0): EditResponse {
     knowsIncludeLeased: fromBool(
       pick(from, 'knows_include_leased', 'knowsIncludeLeased'),
       'keelson.explorer.EditResponse.knows_include_leased',
+    ),
+    knowsReleasedLocks: fromBool(
+      pick(from, 'knows_released_locks', 'knowsReleasedLocks'),
+      'keelson.explorer.EditResponse.knows_released_locks',
     ),
   }
 }

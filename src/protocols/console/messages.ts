@@ -474,9 +474,10 @@ export interface Move {
 
 export interface KeyChange {
   readonly key: Base64
-  /** SKIP means that the lease of the old value has expired or been revoked, unless `has_live_lease` is set. */
+  /** SKIP means that the lease of the old value has expired or been revoked, unless one of the next two fields is set. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
   readonly has_live_lease?: boolean
+  readonly is_released_lock?: boolean
   /**
    * The excerpts of both values start at `offset`, shortly before the first difference, and have up to 256 bytes. The
    * sizes are those of the full values.

@@ -11,6 +11,7 @@
  */
 import { errorMessage } from '../../base/error-message.ts'
 import { hasReason } from '../../base/errors.ts'
+import { isLockKey } from '../../base/lock-key.ts'
 import { describeRevertHazard } from '../../base/revert-hazard.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
@@ -72,7 +73,7 @@ class HistoryRevert {
       if (this.#copy === undefined || !hasReason(error, 'Compacted')) throw error
       return undefined
     })
-    const isAtomic = first?.next === '' && (await this.#followsLeaseRule(first))
+    const isAtomic = first?.next === '' && (await this.#followsLeaseRule(first)) && !(await this.#revivesLock(first))
     const result = (isAtomic ? await this.#revertAtomically(first) : undefined) ?? (await this.#revertInParts(first))
     if (!this.#flags['dry-run']) await this.#removeCopy(result)
     return result
@@ -208,6 +209,16 @@ class HistoryRevert {
       }
     }
     return true
+  }
+
+  /** True if a member of release 0.9 or earlier has planned to recreate a released lock, because it does not know that rule. */
+  async #revivesLock({ knowsReleasedLocks, changes }: EditResponse): Promise<boolean> {
+    const created = new Set(changes.filter(({ action }) => action === ChangeAction.CREATE).map(({ key }) => key))
+    if (knowsReleasedLocks || this.#flags['include-leased'] || created.size === 0) return false
+    for await (const page of await this.#readHistory()) {
+      if (page.some(({ key, lease }) => created.has(key) && isLockKey(key, lease))) return true
+    }
+    return false
   }
 
   async #preview(batch: RevertInit = {}): Promise<EditResponse> {

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
+import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
 import { builtRelease, missingRelease } from '../../support/releases.ts'
@@ -46,6 +47,29 @@ async function checkLeaseRule(
   assert.equal(await list(client, prefix), 'deleted=old* expiring=old renewed=old*')
 }
 
+/** A lock of the client, and a leadership of the Election service, are given up after the old revision while their lease lives on. */
+async function checkReleasedLocks(
+  t: TestContext,
+  endpoint: string,
+  prefix: string,
+  findSource?: () => Promise<string[]>,
+): Promise<void> {
+  await using client = new Client({ endpoints: endpoint, requestTimeoutMs: 60_000 })
+  await using session = await client.session({ ttlSeconds: 3600 })
+  const lock = await session.mutex(`${prefix}lock`).lock()
+  const candidacy = { name: `${prefix}election`, lease: session.leaseId }
+  const { leader } = await client.call(ElectionService.methods.campaign, candidacy)
+  const { revision } = (await client.kv.put(`${prefix}plain`, 'old')).header
+  const source = (await findSource?.()) ?? [`--to-revision=${revision}`]
+  await client.kv.delete(`${prefix}plain`)
+  await lock.unlock()
+  await client.call(ElectionService.methods.resign, { leader })
+  const env = { XDG_STATE_HOME: testDirectory(t) }
+  const { stdout, stderr } = await runKeelsonctl(['revert', prefix, ...source, `--endpoints=${endpoint}`], { env })
+  assert.match(stdout, /^1 changed, 0 unchanged, 2 skipped as a released lock \(--include-leased/m, stderr)
+  assert.equal(await list(client, prefix), 'plain=old')
+}
+
 test('keys with a lease', async (t) => {
   await using server = await KeelsonProcess.start({ dataDir: testDirectory(t) })
   const { endpoint } = server
@@ -60,6 +84,16 @@ test('keys with a lease', async (t) => {
       const file = join(testDirectory(t), 'a.db')
       await ctl('snapshot', 'save', file)
       return `--from-snapshot=${file}`
+    }),
+  )
+
+  await t.test('are not recreated by a revert if they were locks', (t) => checkReleasedLocks(t, endpoint, 'locks/'))
+
+  await t.test('are not recreated from a snapshot if they were locks', full, (t) =>
+    checkReleasedLocks(t, endpoint, 'saved-locks/', async () => {
+      const file = join(testDirectory(t), 'a.db')
+      await ctl('snapshot', 'save', file)
+      return [`--from-snapshot=${file}`, '--only-deleted']
     }),
   )
 
@@ -101,4 +135,5 @@ test('keys with a lease', async (t) => {
 test('a revert skips leased keys at a member of release 0.8, which does not know the rule', withRelease, async (t) => {
   await using server = await KeelsonProcess.start({ dataDir: testDirectory(t), program: release })
   await checkLeaseRule(t, server.endpoint, '/app/')
+  await checkReleasedLocks(t, server.endpoint, '/locks/')
 })

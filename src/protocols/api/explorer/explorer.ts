@@ -207,7 +207,15 @@ export class Explorer {
   }
 
   #editResponse({ changes, unchanged, digest, next }: EditPlan, revision: number): Wire.EditResponseInit {
-    return { header: header(this.#backend, revision), changes, unchanged, digest, next, knowsIncludeLeased: true }
+    return {
+      header: header(this.#backend, revision),
+      changes,
+      unchanged,
+      digest,
+      next,
+      knowsIncludeLeased: true,
+      knowsReleasedLocks: true,
+    }
   }
 
   #linearize(): Promise<void> {

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { keyToBytes } from '../../../base/bytes.ts'
 import { Code } from '../../../base/errors.ts'
+import { isLockKey } from '../../../base/lock-key.ts'
 import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
@@ -17,7 +18,7 @@ export interface LeaseRules {
   readonly leaseExists: (id: bigint) => boolean
   /** If true, a key whose lease no longer exists is restored without a lease. Otherwise the key is skipped. */
   readonly dropEndedLeases: boolean
-  /** If true, keys that `isHeld` are changed too. */
+  /** If true, keys that `isHeld` are changed too, and released locks are recreated. */
   readonly includeLeased: boolean
 }
 
@@ -36,6 +37,9 @@ const defaultChangesMax = 10_000
 const envelopeBytes = 256
 /** The number of unchanged bytes that a preview shows before the first difference. */
 const contextBytes = 24
+
+/** Why a key is skipped. If neither field is set, its old lease no longer exists. */
+type SkipReason = Pick<KeyChangeInit, 'hasLiveLease' | 'isReleasedLock'>
 
 /** A change with its part of the transaction. A skipped key has no such part. */
 interface Step {
@@ -75,14 +79,21 @@ export class EditPlan {
     else this.#add(key, [createWrite(key, now, wanted)])
   }
 
-  /** Like `writeIfChanged`, under the rules for leases. */
+  /**
+   * Like `writeIfChanged`, under the rules for leases.
+   *
+   * The deleted key of a lock or an election is not recreated. Its former owner does not know of the new key and would never delete
+   * it, so every other client would wait for as long as that owner renews its lease, and forever if the key has no lease.
+   */
   restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
+    const hasEndedLease = old !== undefined && old.lease !== 0n && !rules.leaseExists(old.lease)
+    const isReleasedLock = now === undefined && old !== undefined && isLockKey(key, old.lease)
     if (isSame(now, old)) this.unchanged++
-    else if (!rules.includeLeased && isHeld(now, old)) this.#skip(key, now, old, true)
-    else if (old === undefined || old.lease === 0n || rules.leaseExists(old.lease)) this.writeIfChanged(key, now, old)
-    else if (rules.dropEndedLeases) this.writeIfChanged(key, now, { value: old.value, lease: 0n })
-    // A lock restored without its lease would be held forever.
-    else this.#skip(key, now, old, false)
+    else if (!rules.includeLeased && isHeld(now, old)) this.#skip(key, now, old, { hasLiveLease: true })
+    else if (hasEndedLease && !rules.dropEndedLeases) this.#skip(key, now, old, {})
+    else if (!rules.includeLeased && isReleasedLock)
+      this.#skip(key, now, old, { isReleasedLock, hasLiveLease: !hasEndedLease })
+    else this.writeIfChanged(key, now, hasEndedLease ? { value: old.value, lease: 0n } : old)
   }
 
   /** Plans a copy of `source` to `targetKey`. A batch ends at the source's key. */
@@ -100,8 +111,8 @@ export class EditPlan {
   }
 
   /** Reports a key that differs but is left unchanged. */
-  #skip(key: string, now: KeyValue | undefined, wanted: Content | undefined, hasLiveLease: boolean): void {
-    this.#add(key, [{ change: { key, action: ChangeAction.SKIP, hasLiveLease, ...beforeAndAfter(now, wanted) } }])
+  #skip(key: string, now: KeyValue | undefined, wanted: Content | undefined, reason: SkipReason): void {
+    this.#add(key, [{ change: { key, action: ChangeAction.SKIP, ...reason, ...beforeAndAfter(now, wanted) } }])
   }
 
   /** Identical transactions have the same digest on every member. */

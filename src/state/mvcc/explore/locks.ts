@@ -2,6 +2,7 @@
  * Finds locks and elections created by etcd's recipes. Each claim is a key `NAME/LEASE` attached to that lease, and the
  * oldest claim holds the lock.
  */
+import { isLockKey } from '../../../base/lock-key.ts'
 import { notFound } from '../index/key-index.ts'
 import type { KeyValue } from '../types/key-value.ts'
 import { excerpt, type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'
@@ -76,7 +77,8 @@ async function* claimsUnder(reader: KeyspaceReader, prefix: string): AsyncGenera
   const table = reader.index.slots
   const isClaim = (slot: number): boolean => {
     const lease = table.leaseOf(slot)
-    return lease !== 0n && table.keyOf(slot).endsWith(`/${lease.toString(16)}`)
+    // Most keys have no lease, and `keyOf` builds a string.
+    return lease !== 0n && isLockKey(table.keyOf(slot), lease)
   }
   for await (const slots of reader.slices(prefixSpan(prefix))) {
     for (const key of slots.filter(isClaim).map((slot) => table.keyOf(slot))) {

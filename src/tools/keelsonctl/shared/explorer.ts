@@ -54,9 +54,10 @@ export function formatChanges(session: Session, changes: readonly KeyChange[]): 
 }
 
 export function changesJson(changes: readonly KeyChange[]) {
-  return changes.map(({ action, key, hasLiveLease }) => ({
+  return changes.map(({ action, key, hasLiveLease, isReleasedLock }) => ({
     action: actionNames.get(action),
     key: keyToBytes(key),
     has_live_lease: hasLiveLease || undefined,
+    is_released_lock: isReleasedLock || undefined,
   }))
 }

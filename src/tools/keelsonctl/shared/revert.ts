@@ -13,7 +13,7 @@ export const revertFlags = {
   all: bool('revert all keys instead of a prefix'),
   'drop-ended-leases': bool('restore keys whose lease no longer exists, without a lease; by default they are skipped'),
   'include-leased': bool(
-    'also delete or overwrite keys that now have a lease, such as held locks; by default they are skipped',
+    'also delete or overwrite keys that now have a lease, such as held locks, and recreate released locks; by default they are skipped',
   ),
 }
 export type RevertFlags = FlagValues<typeof revertFlags>
@@ -59,11 +59,14 @@ export function editReport(
 ): Report {
   const skipped = changes.filter(({ action }) => action === ChangeAction.SKIP).length
   const written = changes.length - skipped
-  const held = changes.filter(({ hasLiveLease }) => hasLiveLease).length
+  const released = changes.filter(({ isReleasedLock }) => isReleasedLock).length
+  const held = changes.filter(({ hasLiveLease, isReleasedLock }) => hasLiveLease && !isReleasedLock).length
+  const ended = skipped - held - released
   const rest = [
     `${unchanged} unchanged`,
-    ...(skipped > held ? [`${skipped - held} skipped because the lease no longer exists`] : []),
+    ...(ended > 0 ? [`${ended} skipped because the lease no longer exists`] : []),
     ...(held > 0 ? [`${held} skipped because of a live lease (--include-leased changes such keys too)`] : []),
+    ...(released > 0 ? [`${released} skipped as a released lock (--include-leased recreates such keys)`] : []),
   ].join(', ')
   const summary = dryRun
     ? `Dry run: ${written} to change, ${rest}. For exactly these changes: --digest ${digest}`

@@ -35,6 +35,8 @@ interface LeaseChoices {
   readonly drop_ended_leases?: true
 }
 
+type SkipReason = 'released lock' | 'live lease' | 'lease ended'
+
 const tones = { CREATE: 'good', UPDATE: 'warn', DELETE: 'bad', SKIP: 'plain' } as const
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
@@ -49,6 +51,11 @@ function excerpt(value: Base64 | undefined, size = 0, offset = 0) {
       <Excerpt value={decodeBase64(value)} size={size} />
     </>
   )
+}
+
+function findSkipReason({ has_live_lease, is_released_lock }: PlannedChange): SkipReason {
+  if (is_released_lock) return 'released lock'
+  return has_live_lease ? 'live lease' : 'lease ended'
 }
 
 function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; unchanged: number }) {
@@ -76,9 +83,9 @@ function Changes({ changes, unchanged }: { changes: readonly PlannedChange[]; un
         rows={changes}
         empty="There is nothing to change."
         columns={{
-          Change: ({ action, has_live_lease }) => (
-            <Badge tone={tones[action]}>
-              {action === 'SKIP' ? `skip: ${has_live_lease ? 'live lease' : 'lease ended'}` : action.toLowerCase()}
+          Change: (change) => (
+            <Badge tone={tones[change.action]}>
+              {isWrite(change) ? change.action.toLowerCase() : `skip: ${findSkipReason(change)}`}
             </Badge>
           ),
           Key: ({ key }) => <KeyText bytes={decodeBase64(key)} />,
@@ -101,8 +108,11 @@ function SkippedKeys({
   changes: readonly PlannedChange[]
   onInclude: (choice: LeaseChoices) => void
 }) {
-  const held = changes.filter(({ has_live_lease }) => has_live_lease).length
-  const ended = changes.filter((change) => !isWrite(change)).length - held
+  const reasons = changes.filter((change) => !isWrite(change)).map(findSkipReason)
+  const count = (reason: SkipReason): number => reasons.filter((each) => each === reason).length
+  const held = count('live lease')
+  const released = count('released lock')
+  const ended = count('lease ended')
   return (
     <>
       {held > 0 && (
@@ -111,14 +121,24 @@ function SkippedKeys({
             This skips {formatQuantity(held, 'key')} with a live lease, such as a held lock or a running service's
             registration.
           </p>
-          <Button onClick={() => onInclude({ include_leased: true })}>Include keys with a live lease</Button>
+          <Button onClick={() => onInclude({ include_leased: true })}>
+            Include keys with a live lease{released > 0 && ' and released locks'}
+          </Button>
+        </Notice>
+      )}
+      {released > 0 && (
+        <Notice>
+          <p>
+            This skips {formatQuantity(released, 'key')} of a released lock or a resigned leader. Other clients would
+            wait behind such a key, and its former owner would not delete it.
+          </p>
+          {held === 0 && <Button onClick={() => onInclude({ include_leased: true })}>Include released locks</Button>}
         </Notice>
       )}
       {ended > 0 && (
         <Notice>
           <p>
-            This skips {formatQuantity(ended, 'key')} whose lease has ended. Without a lease, such a key never expires,
-            and a lock stays held.
+            This skips {formatQuantity(ended, 'key')} whose lease has ended. Without a lease, such a key never expires.
           </p>
           <Button onClick={() => onInclude({ drop_ended_leases: true })}>Restore them without a lease</Button>
         </Notice>
