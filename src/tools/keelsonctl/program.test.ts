@@ -28,6 +28,31 @@ const rows = [
     command: 'list',
     rest: ['-w', 'table'],
   },
+  {
+    name: "a command's flags before the command",
+    words: ['--skip-hash-check', '--data-dir', 'd', '--name', 'get', 'snapshot', 'restore', 'f'],
+    command: 'restore',
+    rest: ['--skip-hash-check', '--data-dir', 'd', '--name', 'get', 'f'],
+  },
+  {
+    name: "a subcommand's flag after its group",
+    words: ['snapshot', '--data-dir', 'save', 'restore', 'f'],
+    command: 'restore',
+    rest: ['--data-dir', 'save', 'f'],
+  },
+  { name: 'a switch before its command', words: ['--prefix', 'get', 'k'], command: 'get', rest: ['--prefix', 'k'] },
+  {
+    name: 'the same name with a value before another command',
+    words: ['--prefix', 'a/', 'import', 'f'],
+    command: 'import',
+    rest: ['--prefix', 'a/', 'f'],
+  },
+  {
+    name: 'a switch before a global flag',
+    words: ['--prefix', '-w', 'json', 'get', 'k'],
+    command: 'get',
+    rest: ['--prefix', '-w', 'json', 'k'],
+  },
   { name: 'another name', words: ['compact', '5'], command: 'compaction', rest: ['5'] },
   { name: 'a unique prefix of a command', words: ['memb', 'li'], command: 'list', rest: [] },
 ]

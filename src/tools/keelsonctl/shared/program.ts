@@ -7,6 +7,7 @@ import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import {
   bool,
   describeFlags,
+  type FlagSpec,
   type FlagSpecs,
   parseFlags,
   resolveAlias,
@@ -158,16 +159,16 @@ export type ResolvedCommand =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'command'; readonly command: Command; readonly words: readonly string[] }
 
-/** Global flags may appear before and between the words of the command's name. Throws for an unknown command. */
+/** Flags may appear before and between the words of the command's name. Throws for an unknown command. */
 export function findCommand(program: Program, words: readonly string[]): ResolvedCommand {
-  const first = nextWord(words, 0)
   const entries = program.sections.flatMap((section) => section.entries)
+  const first = nextWord(words, 0, entries)
   if (first === undefined) return { kind: 'help', text: programHelp(program) }
   const name = words[first] ?? ''
   const rest = words.filter((_, at) => at !== first)
   const entry = findEntry(program.name, entries, name, redactStrayWord(words, first))
   if ('run' in entry) return { kind: 'command', command: entry, words: rest }
-  const second = nextWord(rest, first)
+  const second = nextWord(rest, first, entry.commands)
   if (second === undefined) return { kind: 'help', text: groupHelp(program, entry) }
   const command = findEntry(
     `${program.name} ${entry.name}`,
@@ -178,24 +179,52 @@ export function findCommand(program: Program, words: readonly string[]): Resolve
   return { kind: 'command', command, words: rest.filter((_, at) => at !== second) }
 }
 
-/** Returns the index of the first word that is neither a global flag nor its value. */
-function nextWord(words: readonly string[], from: number): number | undefined {
+/** Returns the index of the first word that is neither a flag nor its value. That word should name one of `entries`. */
+function nextWord(words: readonly string[], from: number, entries: readonly (Command | Group)[]): number | undefined {
   for (let at = from; at < words.length; at++) {
     const word = words[at] ?? ''
     if (word === '--') return undefined
     if (!word.startsWith('-')) return at
-    const name = resolveAlias(word.replace(/^-+/, ''), globalFlags)
-    const spec = Object.entries(globalFlags as FlagSpecs).find(
-      ([long, { short }]) => long === name || short === name,
-    )?.[1]
-    if (spec !== undefined && spec.typeName !== '') at++
+    if (takesValue(word, words[at + 1] ?? '', entries)) at++
   }
   return undefined
+}
+
+/**
+ * True if `next` is the value of a flag that comes before its command. The same name can be a switch of one command and take a value
+ * in another, so `next` decides: `--prefix get KEY` is a `get`, and `--prefix /app/ import FILE` is an `import`.
+ */
+function takesValue(flag: string, next: string, entries: readonly (Command | Group)[]): boolean {
+  const global = findFlag(flag, globalFlags)
+  if (global !== undefined) return global.typeName !== ''
+  const listTypes = (owners: readonly (Command | Group)[]): string[] =>
+    owners
+      .flatMap((owner) => ('run' in owner ? [owner] : owner.commands))
+      .flatMap(({ flags }) => findFlag(flag, flags)?.typeName ?? [])
+  if (next.startsWith('-')) return false
+  const exact = findExact(entries, next)
+  const named = exact === undefined ? findByPrefix(entries, next) : [exact]
+  if (named.length === 1 && listTypes(named).includes('')) return false
+  return listTypes(entries).some((typeName) => typeName !== '')
+}
+
+/** Returns undefined for a word that includes its value, such as `--rev=3`. */
+function findFlag(word: string, specs: FlagSpecs): FlagSpec<unknown> | undefined {
+  const name = resolveAlias(word.replace(/^-+/, ''), specs)
+  return Object.entries(specs).find(([long, { short }]) => long === name || short === name)?.[1]
 }
 
 interface Named {
   readonly name: string
   readonly aliases?: readonly string[]
+}
+
+function findExact<T extends Named>(entries: readonly T[], name: string): T | undefined {
+  return entries.find((entry) => entry.name === name || (entry.aliases ?? []).includes(name))
+}
+
+function findByPrefix<T extends Named>(entries: readonly T[], prefix: string): T[] {
+  return entries.filter((entry) => entry.name.startsWith(prefix))
 }
 
 const listKeys = 'get --prefix --keys-only PREFIX'
@@ -220,10 +249,10 @@ const synonyms = new Map(
  * @param shownName the name for an error. It is hidden after a login, where it may be a password
  */
 function findEntry<T extends Named>(parentName: string, entries: readonly T[], name: string, shownName: string): T {
-  const exact = entries.find((entry) => entry.name === name || (entry.aliases ?? []).includes(name))
+  const exact = findExact(entries, name)
   if (exact !== undefined) return exact
   const names = entries.map((entry) => entry.name)
-  const matches = entries.filter((entry) => entry.name.startsWith(name))
+  const matches = findByPrefix(entries, name)
   // A synonym wins over a prefix, so that `set` does not run `set-aside`.
   const synonym = synonyms
     .get(name)
