@@ -188,3 +188,38 @@ test('a leased key is recognized in an export of either format, and in the outpu
     assert.deepEqual(readKeyFile(Buffer.from(text)), pairs, text)
   assert.throws(() => read('[{"key":"a","value":1,"leased":"maybe"}]'), /"leased" must be true or false/)
 })
+
+function dumpOf(values: readonly string[], more: object = {}): string {
+  return JSON.stringify({ header: {}, kvs: values.map((value, i) => ({ key: btoa(`k${i}`), value })), ...more })
+}
+
+test('the output of etcdctl is rejected if a script has decoded its values or keys', () => {
+  for (const values of [
+    ['no'],
+    ['12'],
+    ['staging'],
+    ['a b c d'],
+    ['abd='],
+    ['YQ==', 'no'],
+    ['true', '8080', '', 'Prod'],
+  ])
+    assert.throws(() => read(dumpOf(values)), /a script may have decoded/, values.join())
+  assert.throws(() => read('{"header":{},"kvs":[{"key":"app","value":"YQ=="}]}'), /"key" is not base64/)
+})
+
+test('the output of etcdctl may have binary values, and values whose base64 resembles a word', () => {
+  for (const values of [['\xff\xfe\xfd'], ['\0\0\0'], [atob('true'), 'text'], ['blu'], ['']])
+    assert.deepEqual(Object.values(read(dumpOf(values.map(btoa)))), values)
+})
+
+test('a partial output of etcdctl is read with a warning', () => {
+  const listWarnings = (fields: object): string[] => {
+    const warnings: string[] = []
+    assert.equal(readKeyFile(Buffer.from(dumpOf(['YQ=='], fields)), {}, (each) => warnings.push(each)).length, 1)
+    return warnings
+  }
+  assert.match(listWarnings({ more: true, count: 7 }).join(), /partial: it has only 1 of the 7 keys/)
+  assert.match(listWarnings({ count: '7' }).join(), /only 1 of the 7 keys/)
+  assert.match(listWarnings({ more: true }).join(), /only some of the keys/)
+  assert.deepEqual(listWarnings({ more: false, count: 1 }), [])
+})

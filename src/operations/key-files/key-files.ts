@@ -27,6 +27,7 @@ interface Entry extends Pair {
   readonly at: number
 }
 type FieldsByName = ReadonlyMap<string, SyntaxNode>
+type Warn = (warning: string) => void
 
 /** JSON has room for the largest export. YAML takes about ten times the time to parse, and several times the memory. */
 export const keyFileLimits: ParseOptions = { bytesMax: 256 << 20, valuesMax: { json: 12_000_000, yaml: 500_000 } }
@@ -117,8 +118,32 @@ function isEtcdctlOutput(fields: FieldsByName): boolean {
   return fields.has('kvs') || header.fields.some(([{ text }]) => text === 'cluster_id')
 }
 
+const decodedAdvice =
+  'Import the output of etcdctl unchanged, or write a list of { key, value }, or of { key, valueBase64 } for binary values.'
+
+/** Accepts only the base64 that etcdctl writes. `atob` alone forgives missing padding, and would turn `no` or `staging` into garbage. */
+function readEtcdctlBytes(node: SyntaxNode | undefined, name: 'key' | 'value'): Bytes {
+  if (node === undefined) return ''
+  const text = readText(node, name)
+  const bytes = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text) ? atob(text) : undefined
+  if (bytes !== undefined && btoa(bytes) === text) return bytes
+  throw new PositionError(node.at, `"${name}" is not base64, so a script may have decoded it. ${decodedAdvice}`)
+}
+
+/**
+ * True if the values are plain words or numbers that happen to be valid base64, such as `true`, `prod` and `8080`. The base64 of
+ * binary data nearly always has padding or further capital letters.
+ */
+function arePlainWords(values: readonly Bytes[]): boolean {
+  return (
+    values.every((value) => /^[A-Z]?[a-z0-9]*$/.test(btoa(value))) &&
+    values.some((value) => tryDecodePrintable(value) === undefined)
+  )
+}
+
 /** etcdctl omits empty values, and omits all values with `--keys-only`. */
-function readEtcdctlOutput(kvs: SyntaxNode | undefined, at: number): Entry[] {
+function readEtcdctlOutput(response: FieldsByName, at: number, warn: Warn): Entry[] {
+  const kvs = response.get('kvs')
   if (kvs?.kind !== 'list') throw new PositionError(at, 'the etcdctl response has no keys in "kvs".')
   const rows = kvs.items.map((kv) => {
     const fields = kv.kind === 'mapping' ? readFields(kv) : undefined
@@ -128,12 +153,32 @@ function readEtcdctlOutput(kvs: SyntaxNode | undefined, at: number): Entry[] {
     const advice = 'Save it without --keys-only, or add "value": "" to a key.'
     throw new PositionError(kvs.at, `the file has no values, and would empty every key. ${advice}`)
   }
-  return rows.map(({ at, key, value, isLeased }) => ({
+  const entries = rows.map(({ at, key, value, isLeased }) => ({
     at,
     isLeased,
-    key: key === undefined ? '' : readBase64(key, 'key'),
-    value: value === undefined ? '' : readBase64(value, 'value'),
+    key: readEtcdctlBytes(key, 'key'),
+    value: readEtcdctlBytes(value, 'value'),
   }))
+  if (arePlainWords(entries.map(({ value }) => value))) {
+    const problem = 'the values look like plain words and not like base64, so a script may have decoded them.'
+    throw new PositionError(kvs.at, `${problem} ${decodedAdvice}`)
+  }
+  warnIfPartial(response, entries.length, warn)
+  return entries
+}
+
+/** `count` is the size of the whole range, whatever a limit or a filter has left out. */
+function warnIfPartial(response: FieldsByName, keyCount: number, warn: Warn): void {
+  const read = (name: string): string | undefined => {
+    const node = response.get(name)
+    return node?.kind === 'text' ? node.text : undefined
+  }
+  const rangeCount = Number(read('count') ?? 0)
+  if (rangeCount <= keyCount && read('more') !== 'true') return
+  const share = rangeCount > keyCount ? `${keyCount} of the ${rangeCount} keys` : 'some of the keys'
+  warn(
+    `The etcdctl response is partial: it has only ${share} in its range. For all keys, save it without --limit or a filter.`,
+  )
 }
 
 /** An empty list or mapping is stored as `[]` or `{}`, so that its key is not lost. */
@@ -179,14 +224,18 @@ function holdsEntries(documents: readonly SyntaxNode[], text: string, flatten: b
   throw new PositionError(entry.at, `the mapping has a key, a value and further fields. ${advice}`)
 }
 
-function readDocument(document: SyntaxNode, { flatten, isEntry }: { flatten: boolean; isEntry: boolean }): Entry[] {
+function readDocument(
+  document: SyntaxNode,
+  { flatten, isEntry }: { flatten: boolean; isEntry: boolean },
+  warn: Warn,
+): Entry[] {
   const { at } = document
   if (document.kind === 'list') return document.items.map(readEntry)
   if (document.kind !== 'mapping') {
     throw new PositionError(at, 'the file must hold a list of { key, value }, or a mapping of keys to values.')
   }
   const fields = readFields(document)
-  if (isEtcdctlOutput(fields)) return readEtcdctlOutput(fields.get('kvs'), at)
+  if (isEtcdctlOutput(fields)) return readEtcdctlOutput(fields, at, warn)
   if (isEntry) return [readEntry(document)]
   if (flatten) return flattenFields(fields)
   return [...fields].map(([key, node]) => ({ at: node.at, key, value: readText(node, key) }))
@@ -202,14 +251,21 @@ function checkKeys(entries: readonly Entry[]): Pair[] {
   })
 }
 
-/** @throws Error with the line and column of the first problem */
-export function readKeyFile(file: Uint8Array, { format, flatten = false }: ReadOptions = {}): Pair[] {
+/**
+ * @param warn called for each response of etcdctl that lacks some keys of its range
+ * @throws Error with the line and column of the first problem
+ */
+export function readKeyFile(
+  file: Uint8Array,
+  { format, flatten = false }: ReadOptions = {},
+  warn: Warn = () => {},
+): Pair[] {
   const text = decodeTextFile(file)
   try {
     const documents = parseDocuments(text, format, keyFileLimits)
     if (documents.length === 0) throw new Error('The file is empty.')
     const isEntry = holdsEntries(documents, text, flatten)
-    return checkKeys(documents.flatMap((document) => readDocument(document, { flatten, isEntry })))
+    return checkKeys(documents.flatMap((document) => readDocument(document, { flatten, isEntry }, warn)))
   } catch (error) {
     throw error instanceof PositionError ? new Error(error.describe(text)) : error
   }

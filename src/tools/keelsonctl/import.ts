@@ -13,7 +13,7 @@ import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { bool, text } from '../../platform/command-line/flags.ts'
 import { showProgress } from '../../platform/command-line/progress.ts'
 import { errorCode } from '../../platform/io/files.ts'
-import type { ImportJob } from './import-thread.ts'
+import type { ImportJob, ImportResult } from './import-thread.ts'
 import { parseFlagChoice, singleArgument } from './shared/arguments.ts'
 import { createBulkWriter } from './shared/bulk-writer.ts'
 import { command } from './shared/command.ts'
@@ -135,19 +135,23 @@ async function readPairs(session: Session, path: string, { format, flatten }: Re
   try {
     const file = await session.readInput(path, keyFileLimits.bytesMax)
     const options = { format: format ?? findFormat(path), flatten }
-    return file.length < threadBytesMin ? readKeyFile(file, options) : await readInThread({ file, options })
+    const warn = (warning: string): void => session.printStderr(`Warning: ${warning}`)
+    if (file.length < threadBytesMin) return readKeyFile(file, options, warn)
+    const { pairs, warnings } = await readInThread({ file, options })
+    for (const warning of warnings) warn(warning)
+    return pairs
   } catch (error) {
     throw new Failure(ExitCode.InvalidInput, `cannot import ${path === '-' ? 'stdin' : path}: ${errorMessage(error)}`)
   }
 }
 
-async function readInThread(job: ImportJob): Promise<Pair[]> {
+async function readInThread(job: ImportJob): Promise<ImportResult> {
   using _progress = showProgress({ label: 'reading', unit: 'seconds' })
   const { buffer } = job.file
   const transferList = buffer instanceof ArrayBuffer ? [buffer] : []
   try {
-    const [pairs] = await once(new Worker(threadScript, { workerData: job, transferList, execArgv: [] }), 'message')
-    return pairs
+    const [result] = await once(new Worker(threadScript, { workerData: job, transferList, execArgv: [] }), 'message')
+    return result
   } catch (cause) {
     if (errorCode(cause) !== 'ERR_WORKER_OUT_OF_MEMORY') throw cause
     const advice = 'Split it, or raise the limit with NODE_OPTIONS=--max-old-space-size=MIB.'

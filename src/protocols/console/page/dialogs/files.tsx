@@ -25,7 +25,8 @@ export function Import() {
       throw new Error(`The file is larger than the limit of ${keyFileLimits.bytesMax >> 20} MiB. Split it.`)
     const prefix = parseEscaped(fields('prefix'))
     const options = { format: findFormat(file.name), flatten: fields('flatten') !== '' }
-    const all = readKeyFile(new Uint8Array(await file.arrayBuffer()), options)
+    const omissions: string[] = []
+    const all = readKeyFile(new Uint8Array(await file.arrayBuffer()), options, (warning) => omissions.push(warning))
     const includesLeased = fields('leased') !== ''
     const pairs = all
       .filter(({ isLeased }) => includesLeased || !isLeased)
@@ -39,12 +40,13 @@ export function Import() {
       import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
     }))
     const skipped = all.length - pairs.length
-    const omission =
-      skipped > 0 &&
-      `This skips ${formatQuantity(skipped, 'key')} that had a lease, and would never expire here. To include such keys, start again, and select that option before the preview.`
+    if (skipped > 0)
+      omissions.push(
+        `This skips ${formatQuantity(skipped, 'key')} that had a lease, and would never expire here. To include such keys, start again, and select that option before the preview.`,
+      )
     return preview(
       `Import ${formatQuantity(pairs.length, 'key')}`,
-      { name: prefix || 'import', edits, omission },
+      { name: prefix || 'import', edits, omission: omissions.join(' ') },
       closed,
     )
   }
