@@ -36,6 +36,20 @@ for (const [what, set, error] of [
 ] as const)
   test(`${what} is rejected`, { skip }, () => assert.rejects(render(set), error))
 
+test('a certificate has each name and address once, however it is spelled', { skip }, async () => {
+  const renderHosts = async (hosts: string) => {
+    const manifests = await render(`tls.client.extraHosts={${hosts}}`)
+    const certificate = manifests.findLast(({ kind }) => kind === 'Certificate')
+    return at<{ dnsNames: string[]; ipAddresses: string[] }>(certificate, 'spec')
+  }
+  const { dnsNames, ipAddresses } = await renderHosts(
+    'a.example,A.example,localhost,127.0.0.1,fd00::1,FD00:0:0:0:0:0:0:01,fd00:1::,::1,0::1',
+  )
+  assert.deepEqual(dnsNames.slice(-2), ['a.example', 'localhost'])
+  assert.deepEqual(ipAddresses, ['127.0.0.1', 'fd00::1', 'fd00:1::', '::1'])
+  assert.deepEqual((await renderHosts(dnsNames.join())).dnsNames, dnsNames)
+})
+
 interface PodTemplate {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> }
   readonly spec: { readonly volumes: readonly { readonly name: string }[] }

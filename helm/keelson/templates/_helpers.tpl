@@ -211,6 +211,18 @@ Secret keeps using it after TLS is enabled, because the members that have not be
 - 127.0.0.1
 {{- end }}
 
+{{/* One spelling for a name or address, for comparisons: lower case, and IPv6 with all eight groups of four digits. */}}
+{{- define "keelson.canonicalHost" -}}
+{{- if contains ":" . -}}
+{{- $zeros := repeat (sub 8 (splitList ":" . | compact | len) | int) "0:" -}}
+{{- range replace "::" (print ":" $zeros) . | lower | splitList ":" | compact -}}
+{{ print "000" . | trunc -4 }}:
+{{- end -}}
+{{- else -}}
+{{ lower . }}
+{{- end -}}
+{{- end }}
+
 {{/* OpenShift assigns each namespace a range of user IDs and rejects all others. */}}
 {{- define "keelson.podSecurityContext" -}}
 {{- $openshift := .Values.openshift -}}

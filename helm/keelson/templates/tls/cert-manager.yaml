@@ -71,12 +71,18 @@ spec:
   # A member uses this certificate for both incoming and outgoing connections.
   usages: [digital signature, server auth, client auth]
   {{- $addresses := list }}
+  {{- /* cert-manager's webhook rejects a repeated name or address. */}}
+  {{- $seen := dict }}
   dnsNames:
     {{- range include "keelson.certificateHosts" (dict "root" $ "side" $side) | fromYamlArray }}
+    {{- $host := include "keelson.canonicalHost" . }}
+    {{- if not (hasKey $seen $host) }}
+    {{- $_ := set $seen $host true }}
     {{- if regexMatch "^[0-9.]+$|:" . }}
     {{- $addresses = append $addresses . }}
     {{- else }}
     - {{ quote . }}
+    {{- end }}
     {{- end }}
     {{- end }}
   ipAddresses: {{ toJson $addresses }}
