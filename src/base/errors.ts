@@ -215,7 +215,7 @@ export const errorTable = {
   },
   DowngradeWithRemote: {
     code: Code.FailedPrecondition,
-    text: "keelson: earlier versions cannot follow, feed or guard another cluster: finish the move and run 'keelsonctl replica forget' first",
+    text: 'keelson: a cluster that follows, feeds or fences another cannot lower the etcd API version that it reports. A rollback of Keelson needs no downgrade',
   },
   /** A write was applied after the cluster had stopped being the primary. It had no effect. */
   NotPrimary: { code: Code.Unavailable, text: 'keelson: this cluster is no longer the primary: retry the request' },
@@ -285,7 +285,7 @@ export const errorTable = {
   },
   DowngradeWithQuotas: {
     code: Code.FailedPrecondition,
-    text: "keelson: earlier versions do not support quotas: remove them with 'keelsonctl quota remove' first",
+    text: 'keelson: a cluster with quotas cannot lower the etcd API version that it reports. A rollback of Keelson needs no downgrade, and keeps the quotas',
   },
   /** The reason is appended to the message. */
   RegionChangeRefused: { code: Code.FailedPrecondition, text: 'keelson: the region change was rejected' },
