@@ -142,16 +142,18 @@ export function issue(issuer: Omit<Issued, 'encoded'> | undefined, template: Tem
   const body = editBody(fields)
   const padding =
     pssSaltBytes === undefined ? {} : { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: pssSaltBytes }
-  const signature = sign(key.asymmetricKeyType?.startsWith('ed') ? null : hash, body, { key, ...padding })
+  const signature = sign(/^(ed|ml-dsa)/.test(key.asymmetricKeyType ?? '') ? null : hash, body, { key, ...padding })
   return { encoded: sequence(body, algorithm, der(0x03, Buffer.of(0), signature)), name, keys }
 }
 
 const rsaArcs = { md5: 4, sha1: 5, sha224: 14, sha256: 11, sha384: 12, sha512: 13 }
 const ecdsaArcs = { md5: '', sha1: '1', sha224: '3.1', sha256: '3.2', sha384: '3.3', sha512: '3.4' }
+const mlDsaArcs: Readonly<Record<string, number>> = { 'ml-dsa-44': 17, 'ml-dsa-65': 18, 'ml-dsa-87': 19 }
 
 export function algorithmOf({ asymmetricKeyType: type }: KeyObject, hash: keyof typeof rsaArcs): Buffer {
   if (type === 'rsa') return sequence(oid(`1.2.840.113549.1.1.${rsaArcs[hash]}`), der(0x05))
   if (type === 'ec') return sequence(oid(`1.2.840.10045.4.${ecdsaArcs[hash]}`))
+  if (type?.startsWith('ml-dsa')) return sequence(oid(`2.16.840.1.101.3.4.3.${mlDsaArcs[type]}`))
   return sequence(oid(type === 'ed25519' ? '1.3.101.112' : '1.3.101.113'))
 }
 

@@ -7,13 +7,17 @@ import { type Chain, type VerifyOptions, verifyChain } from './verify-chain.ts'
 /** How long either end waits for a handshake to finish, as in etcd. */
 export const handshakeTimeoutMs = 10_000
 
-/** The handshake signatures that Go supports. */
+/** A distribution may link Node.js to an OpenSSL before 3.5, which rejects the whole list of schemes if it names ML-DSA. */
+const hasMlDsa = constants.OPENSSL_VERSION_NUMBER >= 0x3050_0000
+
+/** The handshake signatures that Go supports. ML-DSA needs TLS 1.3. */
 const signatureSchemes = [
   'ecdsa_secp256r1_sha256',
   'ecdsa_secp384r1_sha384',
   'ecdsa_secp521r1_sha512',
   'ed25519',
   ...['rsa_pss_rsae', 'rsa_pkcs1'].flatMap((scheme) => [256, 384, 512].map((bits) => `${scheme}_sha${bits}`)),
+  ...(hasMlDsa ? ['mldsa44', 'mldsa65', 'mldsa87'] : []),
 ]
 
 /**

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, get, type ServerOptions } from 'node:https'
 import { type AddressInfo, connect as connectTcp } from 'node:net'
@@ -108,4 +109,29 @@ test('a flood of large chains does not lock out an ordinary client', async (t) =
   for (let i = 0; i < 50; i++) await send({ ...at, ...flood })
   await send({ ...at, ...pairOf([leaf(issuing), issuing]) })
   assert.deepEqual([state.served, state.rejected.length], [[true], 50])
+})
+
+for (const keys of [
+  generateKeyPairSync('ml-dsa-44'),
+  generateKeyPairSync('ml-dsa-65'),
+  generateKeyPairSync('ml-dsa-87'),
+]) {
+  test(`both ends accept ${keys.publicKey.asymmetricKeyType} in a CA and in a leaf`, async (t) => {
+    const anchor = ca(undefined, { keys })
+    for (const pair of [pairOf([leaf(anchor)]), pairOf([leaf(anchor, { keys })])]) {
+      const { state, at } = await serve(t, pair)
+      state.anchors = new TrustStore(toPem([anchor]))
+      const options = dialTlsOptions({ ca: toPem([anchor]), ...pair })
+      const [response] = await once(get({ ...at, ...options, agent: new TlsAgent() }), 'response')
+      await once(response.resume(), 'end')
+      assert.deepEqual(state.served, [true])
+    }
+  })
+}
+
+test("an ML-DSA signature of another key with the CA's name is rejected", () => {
+  const anchor = ca(undefined, { keys: generateKeyPairSync('ml-dsa-44') })
+  const other = ca(undefined, { name: anchor.name, keys: generateKeyPairSync('ml-dsa-44') })
+  const options = { anchors: new TrustStore(toPem([anchor])), nowMs: Date.now() }
+  assert.match(checkChain([leaf(other).encoded], options) ?? '', /signed by unknown authority/)
 })

@@ -2,7 +2,7 @@
 import { constants, createPublicKey, ECDH, type KeyObject, verify } from 'node:crypto'
 import { CertificateError, DerReader, malformed, Tag } from './der.ts'
 
-type KeyType = 'rsa' | 'ecdsa' | 'ed25519'
+type KeyType = 'rsa' | 'ecdsa' | 'ed25519' | 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87'
 
 export interface PublicKey {
   /** Undefined for a type that can neither sign certificates nor authenticate a handshake. */
@@ -36,10 +36,20 @@ const curves: ReadonlyMap<string, string> = new Map([
   ['1.3.132.0.34', 'secp384r1'],
   ['1.3.132.0.35', 'secp521r1'],
 ])
+/** The parameter sets of ML-DSA. Each has one OID for both its keys and its signatures (RFC 9881). */
+const mlDsaSets: ReadonlyMap<string, { readonly type: KeyType; readonly keyBytes: number }> = new Map([
+  ['2.16.840.1.101.3.4.3.17', { type: 'ml-dsa-44', keyBytes: 1312 }],
+  ['2.16.840.1.101.3.4.3.18', { type: 'ml-dsa-65', keyBytes: 1952 }],
+  ['2.16.840.1.101.3.4.3.19', { type: 'ml-dsa-87', keyBytes: 2592 }],
+])
 const derNull = Buffer.of(5, 0)
 const ed25519Oid = '1.3.101.112'
 const rsaPssOid = '1.2.840.113549.1.1.10'
 const mgf1Oid = '1.2.840.113549.1.1.8'
+
+export function isMlDsaOid(oid: string): boolean {
+  return mlDsaSets.has(oid)
+}
 
 /** @throws CertificateError */
 export function parseAlgorithmIdentifier(fields: DerReader): AlgorithmIdentifier {
@@ -74,8 +84,12 @@ export function parsePublicKey(encoded: Buffer): PublicKey {
       if (numbers.some((number) => number <= 0n)) throw malformed('DSA public key')
       return { type: undefined, rsaBits: 0, encoded }
     }
-    default:
-      return { type: undefined, rsaBits: 0, encoded }
+    default: {
+      const mlDsa = mlDsaSets.get(oid)
+      if (mlDsa !== undefined && (parameters.length > 0 || key.length !== mlDsa.keyBytes))
+        throw malformed('ML-DSA public key')
+      return { type: mlDsa?.type, rsaBits: 0, encoded }
+    }
   }
 }
 
@@ -93,11 +107,12 @@ function checkPoint(point: Buffer, parameters: DerReader): void {
 
 interface Algorithm {
   readonly keyType: KeyType
+  /** Null for an algorithm that signs the message itself. Such an algorithm has no parameters. */
   readonly hash: string | null
   readonly pssSaltBytes?: number
 }
 
-const algorithms: ReadonlyMap<string, Algorithm> = new Map([
+const algorithms: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
   ['1.2.840.113549.1.1.11', { keyType: 'rsa', hash: 'sha256' }],
   ['1.2.840.113549.1.1.12', { keyType: 'rsa', hash: 'sha384' }],
   ['1.2.840.113549.1.1.13', { keyType: 'rsa', hash: 'sha512' }],
@@ -105,6 +120,7 @@ const algorithms: ReadonlyMap<string, Algorithm> = new Map([
   ['1.2.840.10045.4.3.3', { keyType: 'ecdsa', hash: 'sha384' }],
   ['1.2.840.10045.4.3.4', { keyType: 'ecdsa', hash: 'sha512' }],
   [ed25519Oid, { keyType: 'ed25519', hash: null }],
+  ...[...mlDsaSets].map(([oid, { type }]): [string, Algorithm] => [oid, { keyType: type, hash: null }]),
 ])
 
 const insecureAlgorithms: ReadonlyMap<string, string> = new Map([
@@ -151,7 +167,7 @@ function findAlgorithm({ oid, parameters }: AlgorithmIdentifier): Algorithm {
   if (insecure !== undefined)
     throw new CertificateError(`x509: cannot verify signature: insecure algorithm ${insecure}`)
   const algorithm = oid === rsaPssOid ? parsePss(new DerReader(parameters).enter()) : algorithms.get(oid)
-  if (algorithm === undefined || (oid === ed25519Oid && parameters.length > 0)) {
+  if (algorithm === undefined || (algorithm.hash === null && parameters.length > 0)) {
     throw new CertificateError('x509: cannot verify signature: algorithm unimplemented')
   }
   return algorithm

@@ -14,6 +14,7 @@ import { type NamedFile, WatchedFiles } from '../../platform/tls/watched-files.t
 import type { SharedTlsSettings, TlsConfig } from '../config/tls.ts'
 import { requiresClientCertificate } from '../config/tls.ts'
 import { checkAllowLists } from './allowed.ts'
+import { checkMlDsa } from './ml-dsa.ts'
 import { checkRevocation, parseRevocationList, revocationFileBytesMax } from './revocation-list.ts'
 
 export interface Credentials {
@@ -85,6 +86,8 @@ export async function openCredentials(options: CredentialsOptions): Promise<Watc
     const trusted = ca === undefined ? {} : { ca }
     const pair = { cert: readPem(named.cert, 'certificate'), key: readPem(named.key, 'private key') }
     checkKeyPair(named.cert, named.key, { ...shared, ...trusted, ...pair })
+    const { cert } = pair
+    if (cert !== undefined) parseWith(named.cert, () => checkMlDsa(cert, prefix === '', limits.maxVersion))
     const clientPair =
       files.clientCertFile === ''
         ? pair

@@ -36,6 +36,9 @@ const rareKeys = [
   ...['P-224', 'P-384', 'P-521', 'secp256k1'].map((curve) => ecKeys(curve)),
   ...[768, 2048].map(rsaKeys),
   generateKeyPairSync('ed448'),
+  generateKeyPairSync('ml-dsa-44'),
+  generateKeyPairSync('ml-dsa-65'),
+  generateKeyPairSync('ml-dsa-87'),
 ]
 /** Keys that never sign. */
 const subjectOnlyKeys = [
