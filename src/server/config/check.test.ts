@@ -206,7 +206,6 @@ const warned: [argv: string[], want: RegExp][] = [
   [['--enable-distributed-tracing', '--distributed-tracing-sampling-rate=1000001'], /sampling rate must be/],
   [[], /--name was not given/],
   [['--max-request-bytes=10485761'], /exceeded recommended request limit/],
-  [['--quota-backend-bytes=8589934593'], /quota exceeds the maximum value/],
   [['--cert-file=c', '--key-file=k'], /scheme is HTTP while key and cert files are present/],
   [['--client-cert-auth'], /scheme is HTTP while --client-cert-auth is enabled/],
   [['--auto-tls', '--cert-file=c', '--key-file=k'], /ignoring client auto TLS since certs given/],
@@ -314,3 +313,14 @@ for (const { name, cluster, advertise, want } of bootstrapRows) {
     assert.equal(checkInitialCluster(config), want)
   })
 }
+
+test("the quota of the manual's sizing example causes no warning", () => {
+  const result = parse(['--name=m', '--data-dir=d', '--quota-backend-bytes=17179869184'])
+  assert.ok(result.kind === 'run')
+  const warnings = result.log.filter(({ level }) => level === 'warn')
+  assert.deepEqual(warnings, [])
+})
+
+test("etcd 3.8's feature gate is accepted", () => {
+  assert.equal(run(['--feature-gates=NonBlockingDefrag=false']).featureGates.NonBlockingDefrag, false)
+})

@@ -20,7 +20,6 @@ import { isIpAddress, type Url } from './urls.ts'
 export type FlagSource = (name: FlagName) => string | undefined
 
 const MiB = 1024 * 1024
-const GiB = 1024 * MiB
 /** Node.js needs about this much to load the server. */
 const memoryLimitBytesMin = 64 * MiB
 
@@ -328,12 +327,6 @@ function collectWarnings(values: Values, given: FlagSource, warn: Warn): void {
     warn('exceeded recommended request limit', {
       'max-request-bytes': values['max-request-bytes'],
       'recommended-request-bytes': 10 * MiB,
-    })
-  }
-  if (values['quota-backend-bytes'] > 8 * GiB) {
-    warn('quota exceeds the maximum value', {
-      'quota-size-bytes': values['quota-backend-bytes'],
-      'quota-maximum-size-bytes': 8 * GiB,
     })
   }
   if (values['bcrypt-cost'] < 4 || values['bcrypt-cost'] > 31) {

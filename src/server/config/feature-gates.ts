@@ -15,6 +15,7 @@ export const featureGates = {
   PriorityRequest: { stage: 'ALPHA', default: false },
   TxnModeWriteWithSharedBuffer: { stage: 'BETA', default: true },
   FastLeaseKeepAlive: { stage: 'BETA', default: true },
+  NonBlockingDefrag: { stage: 'BETA', default: true },
 } as const satisfies { readonly [name: string]: { stage: 'ALPHA' | 'BETA'; default: boolean } }
 
 export type FeatureGate = keyof typeof featureGates
