@@ -34,7 +34,7 @@ function createSeries(t: TestContext, keep: number, capacity: number) {
     readdirSync(directory).length < capacity ? fileStore.write(name, chunks) : Promise.reject(full)
   const pattern = join(directory, '{time}.db')
   const store = { ...fileStore, write }
-  const series: Series = { store, pattern, keep, signal: t.signal, onDeleted: async () => {}, warn: () => {} }
+  const series: Series = { store, pattern, keep, signal: t.signal, onDeleted: () => {}, warn: () => {} }
   const name = (index: number): string => nameSnapshot(pattern, startMs + 1000 * (index + 1))
   return { series, name, remaining: () => [0, 1, 2, 3].filter((index) => existsSync(name(index))) }
 }

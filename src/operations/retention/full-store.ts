@@ -36,7 +36,7 @@ export interface Series extends Destination {
   readonly pattern: string
   /** With 0, no snapshot is deleted. */
   readonly keep: number
-  onDeleted(name: string): Promise<void>
+  onDeleted(name: string): void
 }
 
 /** A running save writes to its partial file all the time. */
@@ -51,7 +51,7 @@ export async function deleteAbandonedParts({ store, pattern, keep, onDeleted, wa
   async function deleteIfAbandoned(name: string): Promise<void> {
     if (Date.now() - (await lstat(name)).mtimeMs < abandonedAfterMs) return
     await store.remove(name)
-    await onDeleted(name)
+    onDeleted(name)
   }
   for (const name of (await listParts(store, pattern).catch(report)) ?? []) await deleteIfAbandoned(name).catch(report)
 }
@@ -107,7 +107,7 @@ async function makeRoom(series: Series, source: SnapshotStore, saved: NewSnapsho
       continue
     }
     for await (const step of applyRetention(store, { pattern, newest: snapshot.name, history, keep, signal }))
-      if (step.outcome === 'deleted') await series.onDeleted(step.name)
+      if (step.outcome === 'deleted') series.onDeleted(step.name)
     return
   }
 }

@@ -1,20 +1,71 @@
-/** Reports what the snapshots that `snapshot save --keep` has left in place mean for a later restore. */
+/** Prints the result of `snapshot save`, and reports what the snapshots that `--keep` has left in place mean for a later restore. */
+import { writeFile } from 'node:fs/promises'
 import type { StoreFlags } from '../../operations/backup/snapshot-store.ts'
 import { doubts } from '../../operations/lineage/lineage.ts'
-import type { RetentionReport } from '../../operations/retention/report.ts'
+import { formatRetentionReport, type RetentionReport } from '../../operations/retention/report.ts'
 import type { RetentionStep } from '../../operations/retention/retention.ts'
+import { type SaveResult, StepFailure } from '../../operations/retention/save-snapshot.ts'
+import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import type { Session } from './shared/session.ts'
+import type { OpenSource } from './snapshot-transfer.ts'
 
-export type KeptStep = Exclude<RetentionStep, { readonly outcome: 'deleted' }>
+type KeptStep = Exclude<RetentionStep, { readonly outcome: 'deleted' }>
 
 interface SavedSnapshot {
   readonly pattern: string
   readonly name: string
   readonly flags: StoreFlags
+  readonly reportFile: string | undefined
+}
+
+/** Prints what a save has done, also if it then failed. */
+export async function printSaveResult(
+  session: Session,
+  name: string,
+  { version, doubt }: OpenSource,
+  result: SaveResult,
+): Promise<void> {
+  const { digest, revision, steps, failure } = result
+  await session.out(...describeResult(name, version, result).map((line) => `${line}\n`))
+  if (digest === undefined) return
+  if (doubt !== undefined) session.printStderr(`Warning: ${doubt}, so the snapshot may lack acknowledged writes`)
+  const kept = findKept(result).map((step) => ({ name: step.name, reason: step.reason }))
+  for (const step of findKept(result))
+    if (step.outcome !== 'kept') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)
+  if (failure instanceof StepFailure) return
+  const deleted = steps.filter(({ outcome }) => outcome === 'deleted').map((step) => step.name)
+  await session.printResult({ name, revision, sha256: digest, version: version || undefined, doubt, deleted, kept })
+}
+
+function describeResult(name: string, version: string, { digest, revision, isReadBack, steps }: SaveResult): string[] {
+  const lines: string[] = []
+  if (digest !== undefined) lines.push(`Snapshot saved at ${name}`)
+  if (version !== '') lines.push(`Server version ${version}`)
+  if (isReadBack) lines.push(`Read back: SHA-256 ${digest}, revision ${revision}`)
+  for (const step of steps) {
+    const older = escapeForTerminal(step.name)
+    if (step.outcome === 'deleted') lines.push(`Deleted ${older}`)
+    if (step.outcome === 'kept') lines.push(`Kept ${older}, because ${escapeForTerminal(step.reason)}`)
+  }
+  return lines
+}
+
+function findKept({ steps }: SaveResult): KeptStep[] {
+  return steps.filter((step) => step.outcome !== 'deleted')
+}
+
+/** Warns of the snapshots that `--keep` has left in place, and writes the report file. */
+export async function reportRetention(session: Session, result: SaveResult, saved: SavedSnapshot): Promise<void> {
+  const report = await reportKept(session, findKept(result), saved)
+  if (!saved.reportFile) return
+  // Written in place, because a container's termination log is a mount point. The backup is good even without it.
+  await writeFile(saved.reportFile, formatRetentionReport(report)).catch((error: Error) =>
+    session.printStderr(`Warning: could not write the report: ${error.message}`),
+  )
 }
 
 /** Reads the series again only if it may have another history. */
-export async function reportKept(
+async function reportKept(
   session: Session,
   steps: readonly KeptStep[],
   { pattern, name, flags }: SavedSnapshot,

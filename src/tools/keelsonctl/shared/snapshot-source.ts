@@ -20,7 +20,7 @@ export const directoryFlags = {
 
 export const sourceFlags = { ...storeFlags, ...directoryFlags, identity }
 
-type DirectoryFlags = FlagValues<typeof directoryFlags>
+export type DirectoryFlags = FlagValues<typeof directoryFlags>
 export type SourceFlags = FlagValues<typeof sourceFlags>
 
 export const directoryHelp = `The source may be a member's data directory or its member/state, even if it is damaged, read-only or in use. The
