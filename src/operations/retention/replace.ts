@@ -22,9 +22,7 @@ import { predates } from '../lineage/inference.ts'
 import { nameSnapshot, openHistory } from './catalog.ts'
 import { findLostWrites, type SnapshotState } from './continuity.ts'
 import { readOriginFile } from './origin-file.ts'
-
-/** A database has at least four pages. */
-const snapshotBytesMin = 4 * 4096
+import { judgeReplacement, type ReplaceFacts, type UnreadFile } from './replace-verdict.ts'
 
 export interface Destination {
   readonly store: SnapshotStore
@@ -57,18 +55,13 @@ export async function keepIfIrreplaceable(
   name: string,
   open: OpenNewSnapshot,
 ): Promise<void> {
-  const { store, signal, warn } = destination
+  const { store, warn } = destination
   if (!(await isTaken(store, name))) return
-  const reason = await compare(destination, name, open).catch(async (error: unknown) => {
-    signal.throwIfAborted()
-    const evidence = await judgeUnreadable(store, name, open).catch((cause: unknown) => {
-      warn(`the age and size of the old ${name} cannot be compared: ${errorMessage(cause)}`)
-    })
-    if (evidence !== undefined) return `${evidence}, and cannot be read: ${errorMessage(error)}`
-    warn(`the old ${name} is replaced without a comparison: ${errorMessage(error)}`)
-    return undefined
-  })
-  if (reason === undefined) return
+  const verdict = judgeReplacement(await gatherFacts(destination, name, open))
+  if (verdict.action === 'replaceUncompared')
+    warn(`the old ${name} is replaced without a comparison: ${verdict.reason}`)
+  if (verdict.action !== 'keep') return
+  const { reason } = verdict
   const keptName = `${name}${nameSnapshot('.kept-{time}', Date.now())}-${randomBytes(4).toString('hex')}`
   await addName(destination, name, keptName).catch((cause: Error) => {
     const problem = `the old file has writes that the new snapshot lacks, and could not be renamed: ${cause.message}`
@@ -77,11 +70,21 @@ export async function keepIfIrreplaceable(
   warn(`renamed the old ${name} to ${keptName}, because the new snapshot lacks some of its writes: ${reason}`)
 }
 
-async function compare(
-  { store, signal }: Destination,
-  name: string,
-  open: OpenNewSnapshot,
-): Promise<string | undefined> {
+async function gatherFacts(destination: Destination, name: string, open: OpenNewSnapshot): Promise<ReplaceFacts> {
+  const { store, signal, warn } = destination
+  const facts = await compare(destination, name, open).catch(
+    (error: unknown): ReplaceFacts => ({ readError: errorMessage(error) }),
+  )
+  if (facts.readError === undefined) return facts
+  signal.throwIfAborted()
+  const unread = await inspectUnread(store, name, open).catch((cause: unknown): undefined => {
+    warn(`the age and size of the old ${name} cannot be compared: ${errorMessage(cause)}`)
+  })
+  return { ...facts, unread }
+}
+
+/** @throws if one of the snapshots cannot be opened */
+async function compare({ store, signal }: Destination, name: string, open: OpenNewSnapshot): Promise<ReplaceFacts> {
   await using older = await openHistory(store, name, [], signal).catch(async (error: unknown) => {
     const description = error instanceof IdentityNeeded ? await readOriginFile(store, name) : undefined
     if (description === undefined) throw error
@@ -89,28 +92,22 @@ async function compare(
   })
   const newer = await open()
   try {
-    return await findLostWrites(newer, older).catch(async (error: unknown) => {
-      // A damaged file may still be worth a salvage, if its records show that it is irreplaceable.
-      const reason = await findLostWrites({ ...newer, changes: undefined }, older)
-      if (reason === undefined) throw error
-      return reason
-    })
+    return { lostWrites: await findLostWrites(newer, older) }
+  } catch (error) {
+    const lostByRecords = await findLostWrites({ ...newer, changes: undefined }, older)
+    return { readError: errorMessage(error), lostByRecords }
   } finally {
     await newer[Symbol.asyncDispose]?.()
   }
 }
 
-/**
- * Returns the evidence that a file which cannot be read is not a backup of this history. Keeping every such file would fill the
- * disk of a script that encrypts each snapshot in place, or gives it to another user.
- */
-async function judgeUnreadable(store: SnapshotStore, name: string, open: OpenNewSnapshot): Promise<string | undefined> {
-  if ((await store.size(name)) < snapshotBytesMin) return undefined
+async function inspectUnread(store: SnapshotStore, name: string, open: OpenNewSnapshot): Promise<UnreadFile> {
+  const bytes = await store.size(name)
   const newer = await open()
   await newer[Symbol.asyncDispose]?.()
-  if (isS3(name) || newer.origin === undefined)
-    return newer.revision <= 1 ? 'it is not known to be empty like the new one' : undefined
-  return predates((await lstat(name)).mtimeMs, newer.origin) ? 'it is older than this cluster' : undefined
+  const hasAges = !isS3(name) && newer.origin !== undefined
+  const isOlderThanCluster = hasAges ? predates((await lstat(name)).mtimeMs, newer.origin) : undefined
+  return { bytes, isOlderThanCluster, isNewEmpty: newer.revision <= 1 }
 }
 
 /** S3 cannot rename, and its copy request is limited to 5 GB. A copy through this process needs no further permission. */
