@@ -82,7 +82,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // TLS is for the tunnel through a proxy.
   [backup]: [commandLine, io, tls],
   [lineage]: [cluster, mvcc],
-  [retention]: ['client', backup, lineage, etcdDatabase, mvcc, engine, commandLine],
+  // A save tells a full file system from a full bucket by the error's code.
+  [retention]: ['client', backup, lineage, etcdDatabase, mvcc, engine, commandLine, io],
   [follower]: ['client', backup, scraping, etcdDatabase, mvcc, io],
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
   [archive]: ['client', backup, lineage, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],

@@ -173,7 +173,7 @@ console:
 backup:
   enabled: ''
   schedule: 0 */6 * * *
-  retention: 28
+  retention: 28 # fewer stay if the volume is full
   recipients: '' # a list of age public keys; without any, snapshots are not encrypted
   timeoutSeconds: 3600
   target: '' # pvc (if empty) or s3

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, linkSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -27,21 +27,31 @@ const recipients = [await identityToRecipient(await generateIdentity())]
 const startMs = Date.now()
 
 /** A series in a directory that holds `capacity` files. */
-function createSeries(t: TestContext, keep: number, capacity: number) {
+function createSeries(t: TestContext, keep: number, capacity: number, code = 'EDQUOT') {
   const directory = testDirectory(t)
-  const full = Object.assign(new Error('no space left'), { code: 'ENOSPC' })
+  const full = Object.assign(new Error('no space left'), { code })
   const write: SnapshotStore['write'] = (name, chunks) =>
     readdirSync(directory).length < capacity ? fileStore.write(name, chunks) : Promise.reject(full)
   const pattern = join(directory, '{time}.db')
   const store = { ...fileStore, write }
-  const series: Series = { store, pattern, keep, signal: t.signal, onDeleted: () => {}, warn: () => {} }
+  const deletedForRoom: string[] = []
+  const series: Series = {
+    store,
+    pattern,
+    keep,
+    signal: t.signal,
+    onDeleted: () => {},
+    onDeletedForRoom: (name) => deletedForRoom.push(name),
+    warn: () => {},
+  }
   const name = (index: number): string => nameSnapshot(pattern, startMs + 1000 * (index + 1))
-  return { series, name, remaining: () => [0, 1, 2, 3].filter((index) => existsSync(name(index))) }
+  return { series, name, deletedForRoom, remaining: () => [0, 1, 2, 3, 4, 5].filter((index) => existsSync(name(index))) }
 }
 
 // biome-ignore format: one row per case
 const cases: readonly (readonly [name: string, stored: Buffer[], keep: number, capacity: number, remaining: number[]])[] = [
   ['the snapshots beyond the count make room', [own, own, own], 2, 3, [1, 2, 3]],
+  ['an exceeded quota deletes nothing below the count', [own, own, own], 28, 3, [0, 1, 2]],
   ['the count remains if the save still fails', [own, own, own], 1, 1, [2]],
   ["a new cluster deletes none of its predecessor's snapshots", [foreign, foreign, foreign], 1, 3, [0, 1, 2]],
   ["another cluster's newer snapshot is not counted", [own, own, foreign], 1, 3, [1, 2, 3]],
@@ -67,6 +77,46 @@ for (const part of ['snapshot', 'fingerprint']) {
     const saving = part === 'snapshot' ? writeToFullStore(series, name(2), Readable.from([own]), recipients) : write(2)
     await using history = await readBackMakingRoom(series, await saving)
     assert.deepEqual([history.isEncrypted, remaining()], [true, [1, 2]])
+  })
+}
+
+// biome-ignore format: one row per case
+const diskCases: readonly (readonly [name: string, stored: Buffer[], remaining: number[]])[] = [
+  ['the oldest snapshot makes room', [own, own, own, own], [1, 2, 3, 5]],
+  ['two older snapshots stay', [own, own], [0, 1]],
+  ['the snapshots from before a restore stay', [foreign, foreign, own, own, own], [0, 1, 3, 4, 5]],
+  ["another cluster's snapshots are not the two that stay", [own, own, foreign, foreign], [0, 1, 2, 3]],
+  ['a damaged snapshot is not one of the two that stay', [own, own, damaged], [0, 1, 2]],
+]
+for (const [title, stored, expected] of diskCases) {
+  test(`on a full file system, ${title}`, async (t) => {
+    const { series, name, remaining, deletedForRoom } = createSeries(t, 28, stored.length, 'ENOSPC')
+    for (const [index, content] of stored.entries()) writeFileSync(name(index), content)
+    const saving = writeToFullStore(series, name(5), Readable.from([own]), [])
+    if (expected.includes(5)) assert.deepEqual(readFileSync((await saving).name), own)
+    else await assert.rejects(saving, /no space left/)
+    assert.deepEqual(remaining(), expected)
+    assert.equal(deletedForRoom.length, expected.includes(5) ? 1 : 0)
+  })
+}
+
+test('on a full file system, a snapshot that has another link stays, because its deletion frees nothing', async (t) => {
+  const { series, name, remaining } = createSeries(t, 28, 4, 'ENOSPC')
+  for (const index of [0, 1, 2, 3]) writeFileSync(name(index), own)
+  linkSync(name(0), join(testDirectory(t), 'monthly.db'))
+  await writeToFullStore(series, name(5), Readable.from([own]), [])
+  assert.deepEqual(remaining(), [0, 2, 3, 5])
+})
+
+for (const part of ['snapshot', 'fingerprint']) {
+  test(`on a full file system, an encrypted snapshot and its fingerprint make room for a ${part}`, async (t) => {
+    const { series, name, remaining } = createSeries(t, 28, part === 'snapshot' ? 6 : 7, 'ENOSPC')
+    const write = (index: number) => writeSnapshot(series.store, name(index), Readable.from([own]), recipients)
+    for (const index of [0, 1, 2])
+      await (await readBack(series.store, await write(index), t.signal))[Symbol.asyncDispose]()
+    const saving = part === 'snapshot' ? writeToFullStore(series, name(3), Readable.from([own]), recipients) : write(3)
+    await using _history = await readBackMakingRoom(series, await saving)
+    assert.deepEqual([remaining(), existsSync(`${name(0)}.fingerprint`)], [[1, 2, 3], false])
   })
 }
 

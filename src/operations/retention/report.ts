@@ -11,17 +11,20 @@ export interface RetentionReport {
   readonly replaced?: number | undefined
   /** Why a restore of the latest snapshot would refuse: a key of `doubts`, possibly of a later release. */
   readonly doubt?: string | undefined
+  /** How many snapshots were deleted because the file system was full, although `--keep` would have kept them. */
+  readonly deletedForRoom?: number | undefined
 }
 
 const fieldBytesMax = 900
 
 /** Returns less than 2 KB of JSON. A long name loses its start, and a long reason its end. */
-export function formatRetentionReport({ notContinued, example, reason, replaced, doubt }: RetentionReport): string {
+export function formatRetentionReport(report: RetentionReport): string {
+  const { notContinued, example, reason, replaced, doubt, deletedForRoom } = report
   const fits = (text: string): boolean => Buffer.byteLength(JSON.stringify(text)) <= fieldBytesMax
   const short = { notContinued, example: example.slice(-fieldBytesMax), reason: reason.slice(0, fieldBytesMax) }
   while (!fits(short.example)) short.example = short.example.slice(1)
   while (!fits(short.reason)) short.reason = short.reason.slice(0, -1)
-  return `${JSON.stringify({ ...short, replaced, doubt })}\n`
+  return `${JSON.stringify({ ...short, replaced, doubt, deletedForRoom })}\n`
 }
 
 /** Returns undefined for any other text, such as the end of a failed container's log. Ignores unknown fields. */
@@ -33,7 +36,7 @@ export function parseRetentionReport(text: string | undefined): RetentionReport 
     if (error instanceof SyntaxError) return undefined
     throw error
   }
-  const { notContinued, example, reason, replaced, doubt } = (parsed ?? {}) as Record<string, unknown>
+  const { notContinued, example, reason, replaced, doubt, deletedForRoom } = (parsed ?? {}) as Record<string, unknown>
   if (typeof notContinued !== 'number' || !Number.isSafeInteger(notContinued) || notContinued < 0) return undefined
   return {
     notContinued,
@@ -41,5 +44,6 @@ export function parseRetentionReport(text: string | undefined): RetentionReport 
     reason: typeof reason === 'string' ? reason : '',
     ...(typeof replaced === 'number' && replaced >= 0 && replaced <= notContinued && { replaced }),
     ...(typeof doubt === 'string' && { doubt }),
+    ...(typeof deletedForRoom === 'number' && deletedForRoom > 0 && { deletedForRoom }),
   }
 }

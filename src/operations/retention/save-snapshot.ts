@@ -3,7 +3,8 @@ import { errorMessage } from '../../base/error-message.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { isOutOfSpace, isS3, type SnapshotStore } from '../backup/snapshot-store.ts'
 import { hasTime } from './catalog.ts'
-import { deleteAbandonedParts, hasSurplus, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
+import { isDiskFull } from './disk-space.ts'
+import { deleteAbandonedParts, mayMakeRoom, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
 import { type NewSnapshot, openNewHistory } from './new-snapshot.ts'
 import { type SnapshotDescription, writeOriginFile } from './origin-file.ts'
 import type { OpenNewSnapshot } from './replace.ts'
@@ -43,6 +44,8 @@ export interface SaveResult {
   isReadBack: boolean
   /** What happened to the older files, in order. */
   readonly steps: RetentionStep[]
+  /** How many of the deleted snapshots `keep` would have kept, if the file system had had room. */
+  deletedForRoom: number
   /** The error that has stopped the save. */
   failure?: unknown
 }
@@ -65,13 +68,15 @@ interface Save extends SaveOptions, Series {
   readonly result: SaveResult
 }
 
+const fullDiskRemedy =
+  '. Enlarge the storage, or move other files away: it needs room for three snapshots, besides those of other histories'
 const fullStoreRemedy =
   '. Enlarge the storage or lower --keep: it needs room for one snapshot more than --keep, besides those of other histories'
 const doubtRemedy = "Check the cluster with 'keelsonctl doctor', and list all its members in --endpoints"
 
 /** Never throws: the result has the failure, together with what was done before it. */
 export async function saveSnapshot(options: SaveOptions): Promise<SaveResult> {
-  const result: SaveResult = { isReadBack: false, steps: [] }
+  const result: SaveResult = { isReadBack: false, steps: [], deletedForRoom: 0 }
   const isInDoubt = options.source.doubt !== undefined
   const save: Save = {
     ...options,
@@ -79,6 +84,10 @@ export async function saveSnapshot(options: SaveOptions): Promise<SaveResult> {
     isOncePerRevision: isInDoubt && options.keep > 0,
     result,
     onDeleted: (name) => result.steps.push({ outcome: 'deleted', name }),
+    onDeletedForRoom(name) {
+      result.steps.push({ outcome: 'deleted', name })
+      result.deletedForRoom++
+    },
   }
   try {
     await saveToStore(save)
@@ -104,8 +113,8 @@ async function write(save: Save): Promise<NewSnapshot> {
   try {
     return await writeAfterComparison(save)
   } catch (error) {
-    if (!isOutOfSpace(error) || !(await hasSurplus(save))) throw error
-    save.warn('the storage is full, so the snapshot waits in TMPDIR while --keep is applied')
+    if (!(await mayMakeRoom(save, error))) throw error
+    save.warn('the storage is full, so the snapshot waits in TMPDIR while older ones are compared with it')
     return transfer(save, (chunks) => writeToFullStore(save, save.name, chunks, save.recipients))
   }
 }
@@ -164,9 +173,13 @@ async function runStep<T>(save: Save, step: string, done: Promise<T>): Promise<T
   } catch (cause) {
     if (cause instanceof AlreadyStored)
       throw doubtFailure(`${save.source.doubt}, and ${cause.message}. No file was stored`)
-    const hasKeep = save.keep > 0 || save.isOncePerRevision
-    throw new StepFailure(step, cause, hasKeep && isOutOfSpace(cause) ? fullStoreRemedy : '')
+    throw new StepFailure(step, cause, adviseOnSpace(save, cause))
   }
+}
+
+function adviseOnSpace({ name, keep }: Save, error: unknown): string {
+  if (keep === 0 || !isOutOfSpace(error)) return ''
+  return !isS3(name) && isDiskFull(error) ? fullDiskRemedy : fullStoreRemedy
 }
 
 function doubtFailure(problem: string): Failure {

@@ -7,7 +7,7 @@ import { escapeForTerminal } from '../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../platform/command-line/progress.ts'
 import { qualifyCommands } from './kubernetes/advice.ts'
 import type { KubeNamespace } from './kubernetes/namespace.ts'
-import { type BackupHealth, describeHealth, warnOfDoubts } from './restore/health.ts'
+import { type BackupHealth, describeHealth, findBackupWarnings } from './restore/health.ts'
 import { command } from './shared/command.ts'
 import { kubernetesFlags } from './shared/global-flags.ts'
 import type { Session } from './shared/session.ts'
@@ -112,7 +112,7 @@ async function fetchStatuses(
         },
       )
       const backups = await readBackupHealth({ namespace, statefulSet: set })
-      const warnings = warnOfDoubts(backups).map(({ finding, advice }) => `${finding}; ${advice}`)
+      const warnings = findBackupWarnings(backups).map(({ finding, advice }) => `${finding}; ${advice}`)
       return { namespace: namespace.name, name: set, controller, ...status, backups, warnings }
     }),
   )

@@ -27,6 +27,7 @@ export async function printSaveResult(
 ): Promise<void> {
   const { digest, revision, steps, failure } = result
   await session.out(...describeResult(name, version, result).map((line) => `${line}\n`))
+  if (result.deletedForRoom > 0) session.printStderr(`Warning: ${describeFullDisk(result.deletedForRoom)}`)
   if (digest === undefined) return
   if (doubt !== undefined) session.printStderr(`Warning: ${doubt}, so the snapshot may lack acknowledged writes`)
   const kept = findKept(result).map((step) => ({ name: step.name, reason: step.reason }))
@@ -50,13 +51,19 @@ function describeResult(name: string, version: string, { digest, revision, isRea
   return lines
 }
 
+function describeFullDisk(deletedForRoom: number): string {
+  const oldest = deletedForRoom === 1 ? 'the oldest snapshot was' : `the ${deletedForRoom} oldest snapshots were`
+  return `the file system is full, so ${oldest} deleted to make room. Enlarge it, or lower --keep`
+}
+
 function findKept({ steps }: SaveResult): KeptStep[] {
   return steps.filter((step) => step.outcome !== 'deleted')
 }
 
 /** Warns of the snapshots that `--keep` has left in place, and writes the report file. */
 export async function reportRetention(session: Session, result: SaveResult, saved: SavedSnapshot): Promise<void> {
-  const report = await reportKept(session, findKept(result), saved)
+  const kept = await reportKept(session, findKept(result), saved)
+  const report = { ...kept, deletedForRoom: result.deletedForRoom || undefined }
   if (!saved.reportFile) return
   // Written in place, because a container's termination log is a mount point. The backup is good even without it.
   await writeFile(saved.reportFile, formatRetentionReport(report)).catch((error: Error) =>

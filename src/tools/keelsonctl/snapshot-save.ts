@@ -37,7 +37,8 @@ ${storeHelp} An S3 object is also written atomically, and is read back.
 
 {time} in the name is replaced by the time in UTC, such as 20260131T235959Z. With --keep, the snapshot is first read back,
 and then the oldest snapshots whose names differ only in the time are deleted. Those of another history stay, such as
-the snapshots from before a reinstallation or a restore:
+the snapshots from before a reinstallation or a restore. If the file system is full, the command also deletes this
+history's oldest snapshots until the new one fits, and warns. It does so only if that makes room and two of them stay:
 
   keelsonctl snapshot save 's3://backups/keelson-{time}.db' --keep 28`,
   flags: {

@@ -35,7 +35,8 @@ export const backup = command({
   usage: 'backup',
   summary: 'Backs up a release on Kubernetes now',
   description: `Runs a Job of the release's backup CronJob, waits for it, and prints its log or its error. Like a scheduled backup, the Job
-saves and verifies a snapshot, and then deletes the oldest ones beyond backup.retention.`,
+saves and verifies a snapshot, and then deletes the oldest ones beyond backup.retention. On a full volume, it deletes
+them sooner, and warns.`,
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     if (args.length > 0 || session.globals.pod !== '')

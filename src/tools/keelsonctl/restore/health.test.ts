@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { V1ContainerStatus, V1CronJob, V1Job, V1Pod } from '@kubernetes/client-node'
+import { formatRetentionReport } from '../../../operations/retention/report.ts'
 import {
   describeHealth,
-  findReportedDoubt,
+  findReportedProblems,
   judgeArchiver,
   judgeSilentArchiver,
   judgeSnapshots,
@@ -88,10 +89,21 @@ test('doctor warns of a failure, but not of a missing permission', () => {
 
 test('doctor warns that a restore would refuse, and names the command that settles it', () => {
   const terminated = { exitCode: 0, message: '{"notContinued":1,"doubt":"firstBackup"}' }
-  const doubt = findReportedDoubt([pod('backup', 'Succeeded', { state: { terminated } }), pod('backup', 'Running', {})])
+  const { doubt } = findReportedProblems([pod('backup', 'Succeeded', { state: { terminated } }), pod('backup', 'Running', {})])
   const findings = toFindings({ snapshots: { state: 'ok', doubt }, archive: { state: 'ok', doubt: 'overlap' } }, nowMs)
   const warnings = findings
     .filter(({ severity }) => severity === 'warning')
     .map((each) => `${each.finding} ${each.advice}`)
   assert.match(warnings.join('\n'), /only one backup.*keelson backup'.*\n.*overlap in time.*keelson set-aside'/)
+})
+
+test('doctor warns that the latest backup had to make room on its volume', () => {
+  const findWarnings = (message: string): string => {
+    const reported = findReportedProblems([pod('backup', 'Succeeded', { state: { terminated: { exitCode: 0, message } } })])
+    const findings = toFindings({ snapshots: { state: 'ok', ...reported }, archive: { state: 'disabled' } }, nowMs)
+    return findings.flatMap(({ severity, finding }) => (severity === 'warning' ? finding : [])).join()
+  }
+  const report = { notContinued: 0, example: '', reason: '' }
+  assert.match(findWarnings(formatRetentionReport({ ...report, deletedForRoom: 2 })), /volume is full.*deleted 2 /)
+  assert.equal(findWarnings(formatRetentionReport(report)), '')
 })

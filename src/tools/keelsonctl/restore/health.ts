@@ -27,6 +27,8 @@ export type Health = {
   readonly error?: string | undefined
   /** Why a restore of the latest backup would refuse: a key of `doubts`. */
   readonly doubt?: string | undefined
+  /** How many snapshots the latest backup deleted before their time, because the volume was full. */
+  readonly deletedForRoom?: number | undefined
 }
 
 export type BackupHealth = { readonly snapshots: Health; readonly archive: Health }
@@ -81,10 +83,11 @@ export function judgeSnapshots(
   return { state: 'pending', since: created && formatTime(created.getTime()) }
 }
 
-/** Returns the doubt that the latest successful backup has reported. */
-export function findReportedDoubt(pods: readonly V1Pod[]): string | undefined {
+/** Returns the problems that the latest successful backup has reported. */
+export function findReportedProblems(pods: readonly V1Pod[]): Pick<Health, 'doubt' | 'deletedForRoom'> {
   const pod = findNewest(pods.filter(({ status }) => status?.phase === 'Succeeded'))
-  return parseRetentionReport(findContainer(pod, backupContainer)?.state?.terminated?.message)?.doubt
+  const report = parseRetentionReport(findContainer(pod, backupContainer)?.state?.terminated?.message)
+  return { doubt: report?.doubt, deletedForRoom: report?.deletedForRoom }
 }
 
 /** Judges an archiver that does not run or does not respond. */
@@ -133,8 +136,20 @@ const remedies: Readonly<Record<string, string>> = {
   unreadable: "find the file with 'kubectl keelson backups', and make it readable or move it out of the target",
 }
 
+/** Returns the warnings about backups that succeed. */
+export function findBackupWarnings(health: BackupHealth): Finding[] {
+  return [...warnOfFullVolume(health.snapshots), ...warnOfDoubts(health)]
+}
+
+function warnOfFullVolume({ deletedForRoom }: Health): Finding[] {
+  if (deletedForRoom === undefined) return []
+  const finding = `the backup volume is full, so the latest backup deleted ${deletedForRoom} of the snapshots that backup.retention would keep`
+  const advice = 'enlarge the volume, or lower backup.retention: see docs/runbooks.md#backup-volume-full'
+  return [clusterFinding('backups', 'warning', finding, advice)]
+}
+
 /** Returns a warning for each reason why a restore of the latest backup would refuse. */
-export function warnOfDoubts({ snapshots, archive }: BackupHealth): Finding[] {
+function warnOfDoubts({ snapshots, archive }: BackupHealth): Finding[] {
   const problems: Readonly<Record<string, string>> = doubts
   return [...new Set([snapshots, archive].flatMap(({ doubt }) => doubt ?? []))].map((doubt) => {
     const finding = `restore.from=latest would refuse, because ${problems[doubt] ?? doubt}`
@@ -152,6 +167,6 @@ export function toFindings({ snapshots, archive }: BackupHealth, nowMs: number):
   return [
     toFinding('snapshots', snapshots, 'docs/runbooks.md#stale-backup'),
     toFinding('archive', archive, 'docs/runbooks.md#archive-behind'),
-    ...warnOfDoubts({ snapshots, archive }),
+    ...findBackupWarnings({ snapshots, archive }),
   ]
 }

@@ -14,7 +14,7 @@ import { httpGet } from '../shared/member-http.ts'
 import {
   archiverContainer,
   type BackupHealth,
-  findReportedDoubt,
+  findReportedProblems,
   type Health,
   judgeArchiver,
   judgeSilentArchiver,
@@ -46,7 +46,7 @@ async function readSnapshots(release: ReleaseName): Promise<Health> {
   )
   const jobs = items.filter(({ spec }) => spec?.template.metadata?.labels?.[metadataKeys.backupOf] === statefulSet)
   const pods = await listPods(namespace, labelSelector)
-  return { ...judgeSnapshots(cronJob, jobs, pods, Date.now()), doubt: findReportedDoubt(pods) }
+  return { ...judgeSnapshots(cronJob, jobs, pods, Date.now()), ...findReportedProblems(pods) }
 }
 
 async function readArchive(release: ReleaseName): Promise<Health> {
