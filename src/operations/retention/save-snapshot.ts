@@ -1,11 +1,12 @@
 /** Implements `snapshot save`: stores a snapshot, reads it back, and applies retention. */
 import { errorMessage } from '../../base/error-message.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import type { OutputStream } from '../backup/output-stream.ts'
 import { isOutOfSpace, isS3, type SnapshotStore } from '../backup/snapshot-store.ts'
 import { hasTime } from './catalog.ts'
 import { isDiskFull } from './disk-space.ts'
 import { deleteAbandonedParts, mayMakeRoom, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
-import { type NewSnapshot, openNewHistory } from './new-snapshot.ts'
+import { encodeSnapshot, type NewSnapshot, openNewHistory } from './new-snapshot.ts'
 import { type SnapshotDescription, writeOriginFile } from './origin-file.ts'
 import type { OpenNewSnapshot } from './replace.ts'
 import { applyRetention, type RetentionStep } from './retention.ts'
@@ -27,6 +28,8 @@ export interface SaveOptions {
   /** The name as it was given, which may have `{time}`. */
   readonly pattern: string
   readonly name: string
+  /** Set if the name is a pipe or a device. The snapshot then goes there instead of into the store, and `keep` is 0. */
+  readonly stream: OutputStream | undefined
   /** With 0, no snapshot is deleted. */
   readonly keep: number
   readonly recipients: readonly string[]
@@ -90,11 +93,22 @@ export async function saveSnapshot(options: SaveOptions): Promise<SaveResult> {
     },
   }
   try {
-    await saveToStore(save)
+    await (options.stream === undefined ? saveToStore(save) : saveToStream(save, options.stream))
   } catch (error) {
     result.failure = error
   }
   return result
+}
+
+/** A stream can be neither compared nor read back. The source has verified the checksum, which is sent last. */
+async function saveToStream(save: Save, stream: OutputStream): Promise<void> {
+  async function send(chunks: AsyncIterable<Buffer>): Promise<NewSnapshot> {
+    const encoded = await encodeSnapshot(save.name, chunks, save.recipients)
+    await stream.write(encoded.chunks)
+    return encoded.describe()
+  }
+  const sent = await transfer(save, send)
+  save.result.digest = sent.digest
 }
 
 async function saveToStore(save: Save): Promise<void> {

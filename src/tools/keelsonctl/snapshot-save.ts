@@ -26,6 +26,9 @@ never deleted.
 The file is written as <filename>.ID.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
 
+If <filename> is - for standard output, a pipe, a device, or a link to one of them, the snapshot is streamed there, and all
+messages go to standard error. If the command fails, the output is incomplete.
+
 With --recipient, the file is encrypted in the age format before it is written. If its name has a time, it is read back, and a second
 file, <filename>.fingerprint, lets --keep compare it with later snapshots without the private key. For a fixed name,
 <filename>.origin lets the next save compare it.
@@ -58,12 +61,18 @@ history's oldest snapshots until the new one fits, and warns. It does so only if
     // Imported lazily, because no other command needs these modules.
     const { isSeries, nameSnapshot } = await import('../../operations/retention/catalog.ts')
     const { saveSnapshot, StepFailure } = await import('../../operations/retention/save-snapshot.ts')
+    const { findStreamTarget, openOutputStream } = await import('../../operations/backup/output-stream.ts')
     const { printSaveResult, reportRetention } = await import('./snapshot-report.ts')
     const { openDirectorySource, openMemberSource } = await import('./snapshot-transfer.ts')
     const { exposeYoungCollector } = await import('../../platform/io/young-collector.ts')
     exposeYoungCollector()
     const { keep } = flags
     if (keep < 0) throw badArguments(`--keep must not be negative, is ${keep}`)
+    const name = nameSnapshot(pattern, Date.now())
+    const target = await findStreamTarget(name)
+    const isStream = target !== undefined
+    if (isStream && (keep > 0 || flags['report-file'] !== ''))
+      throw badArguments(`--keep and --report-file apply to stored snapshots, but ${name} is a stream`)
     if (keep > 0 && !isSeries(pattern))
       throw badArguments('--keep needs {time} in the last part of the name, to tell snapshots apart')
     const warn = (message: string): void => session.printStderr(`Warning: ${message}`)
@@ -73,16 +82,19 @@ history's oldest snapshots until the new one fits, and warns. It does so only if
     const isOffline = given.has('data-dir')
     if (!isOffline) rejectDirectoryFlags(flags)
     const store = await openSnapshotStore(pattern, flags, session.environment)
-    const name = nameSnapshot(pattern, Date.now())
     const timeoutMs = given.has('command-timeout') ? session.globals['command-timeout'] : undefined
+    await using stream = isStream ? await openOutputStream(name, target) : undefined
+    if (isStream) session.printOnlyToStderr()
     using interrupt = new Interrupt({ once: isOffline })
+    // A stream leaves nothing to clean up, and a signal must stop the command even while the reader is stalled.
+    if (isStream) interrupt[Symbol.dispose]()
     const { signal } = interrupt
     try {
       using source = isOffline
         ? openDirectorySource(session, flags['data-dir'], flags)
-        : await openMemberSource(session, { name, timeoutMs, signal })
+        : await openMemberSource(session, { name, isStream, timeoutMs, signal })
       const needsRevision = session.format === 'json'
-      const result = await saveSnapshot({ source, store, pattern, name, keep, recipients, needsRevision, signal, warn })
+      const result = await saveSnapshot({ source, store, pattern, name, stream, keep, recipients, needsRevision, signal, warn })
       await printSaveResult(session, name, source, result)
       if (result.failure !== undefined) throw result.failure
       const reportFile = flags['report-file'] || session.environment[reportVariable]

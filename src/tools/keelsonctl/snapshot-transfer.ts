@@ -17,6 +17,8 @@ export interface OpenSource extends SnapshotSource, Disposable {
 export interface TransferOptions {
   /** Where the snapshot goes. */
   readonly name: string
+  /** True if the name is a pipe or a device, whose reader keeps the bytes of a failed transfer. */
+  readonly isStream: boolean
   readonly timeoutMs: number | undefined
   readonly signal: AbortSignal
 }
@@ -33,12 +35,13 @@ export function openDirectorySource(session: Session, path: string, flags: Direc
 
 /** @throws StepFailure if no member can be used */
 export async function openMemberSource(session: Session, options: TransferOptions): Promise<OpenSource> {
-  const { name, timeoutMs, signal } = options
+  const { name, isStream, timeoutMs, signal } = options
+  const outcome = isStream ? 'The output is incomplete' : 'No file was kept'
   // An error in the connection flags keeps its own exit code.
   await session.clientOptions()
   const endpoints = await session.endpoints()
   const member = await chooseMember(session, signal).catch((cause: unknown) => {
-    throw new StepFailure(`save ${name}`, explainFailure(cause, { endpoint: endpoints.join(), doubt: undefined }))
+    throw new StepFailure(`save ${name}`, explainFailure(cause, { endpoint: endpoints.join(), doubt: undefined }, outcome))
   })
   let version = ''
   return {
@@ -49,7 +52,7 @@ export async function openMemberSource(session: Session, options: TransferOption
     async transfer(write) {
       const snapshot = member.client.maintenance.snapshot({ timeoutMs, signal, token: member.token })
       using progress = showProgress({ label: `saving ${name}` })
-      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member))
+      const written = await write(explainTransferFailure(snapshotFileChunks(snapshot, progress), member, outcome))
       version = snapshot.version
       return written
     },
@@ -63,11 +66,11 @@ export async function openMemberSource(session: Session, options: TransferOption
 }
 
 /** A store discards a write whose chunks fail. */
-async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: SnapshotMember): AsyncGenerator<Buffer> {
+async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: SnapshotMember, outcome: string): AsyncGenerator<Buffer> {
   try {
     yield* chunks
   } catch (cause) {
-    throw explainFailure(cause, member)
+    throw explainFailure(cause, member, outcome)
   }
 }
 
@@ -75,6 +78,7 @@ async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: Sn
 function explainFailure(
   cause: unknown,
   { endpoint, doubt, token }: Pick<SnapshotMember, 'endpoint' | 'doubt' | 'token'>,
+  outcome: string,
 ): unknown {
   if (!(isTransient(cause) || cause instanceof SnapshotDamaged)) return cause
   const isTooSlow = hasReason(cause, 'DeadlineExceeded') && !(toError(cause).cause instanceof DialError)
@@ -85,6 +89,6 @@ function explainFailure(
     doubt === undefined || token !== undefined
       ? ''
       : ". The member may have no quorum, which a login needs: then run 'keelsonctl snapshot save --data-dir DIR FILE' on its machine"
-  const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. No file was kept. ${remedy}${rescue}`
+  const message = `the transfer from ${endpoint} failed: ${errorMessage(cause)}. ${outcome}. ${remedy}${rescue}`
   return new Error(message, { cause })
 }

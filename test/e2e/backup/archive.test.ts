@@ -119,6 +119,8 @@ test('the commands of the point-in-time guide undo a deletion in etcd, and etcd 
   const { kvs } = await client.kv.get('/app/', { prefix: true })
   assert.deepEqual([kvs.length, kvs[0]?.value.toString()], [300, 'value 0'])
 
+  await runShell('keelsonctl archive restore file:archive - --to-time "$BEFORE" | cmp - before.snap')
+
   await run(etcdutlProgram(), ['snapshot', 'restore', 'before.snap', '--data-dir=restored/etcd'], { cwd })
   await using restored = await EtcdProcess.start(join(cwd, 'restored'), await etcdUrls())
   await using restoredClient = new Client({ endpoints: restored.endpoint, ...options })

@@ -1,9 +1,10 @@
-/** `snapshot save` under a name that is taken. */
+/** `snapshot save` under a name that is taken by a file or a stream. */
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
 import { fileStore } from '../../../src/operations/backup/snapshot-store.ts'
 import { listSnapshots } from '../../../src/operations/retention/catalog.ts'
@@ -12,10 +13,13 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { MemoryBucket, respondWithError } from '../../support/memory-bucket.ts'
-import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { minimalEnv } from '../../support/minimal-env.ts'
+import { runCommand } from '../../support/run-command.ts'
+import { keelsonctlProgram, longTimeoutEnv, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-const recipient = `--recipient=${await identityToRecipient(await generateX25519Identity())}`
+const identity = await generateX25519Identity()
+const recipient = `--recipient=${await identityToRecipient(identity)}`
 const [original, reinstalled] = await Promise.all([TestServer.start(), TestServer.start()])
 after(() => Promise.all([original.stop(), reinstalled.stop()]))
 await original.client().put('order', 'precious')
@@ -153,4 +157,34 @@ test('etcd replaces its own file after all keys have changed, but not after it l
     await overwriteAndCompact(client, 'second')
     assert.equal(await save(name, etcd), undefined)
   }
+})
+
+/** Runs a shell command in which `save` stands for `snapshot save` at the original cluster. */
+function runShell(cwd: string, command: string) {
+  const define = `save() { "${process.execPath}" "${keelsonctlProgram}" snapshot save --endpoints=${original.endpoint} "$@"; }`
+  const env = { ...minimalEnv, ...longTimeoutEnv }
+  return runCommand('bash', ['-o', 'pipefail', '-c', `${define}; ${command}`], { cwd, env })
+}
+
+test('standard output receives only the snapshot, which is encrypted if asked', async (t) => {
+  const directory = testDirectory(t)
+  const { status, stderr } = await runShell(directory, `save - ${recipient} -w json | cat >piped`)
+  assert.equal(status, 0, stderr)
+  assert.deepEqual(readdirSync(directory), ['piped'])
+  const decrypter = new Decrypter()
+  decrypter.addIdentity(identity)
+  const snapshot = Buffer.from(await decrypter.decrypt(readFileSync(join(directory, 'piped'))))
+  const digest = snapshot.subarray(-32).toString('hex')
+  assert.equal(hash('sha256', snapshot.subarray(0, -32)), digest)
+  assert.match(stderr, new RegExp(`^Snapshot saved at -\\n.*"sha256":"${digest}"`, 's'))
+})
+
+test('a closed pipe fails the command, and so does a pipe that would also receive the messages', async (t) => {
+  const directory = testDirectory(t)
+  const closed = await runShell(directory, 'mkfifo pipe; exec 3<>pipe 4>pipe 3<&-; save - >&4')
+  assert.match(closed.stderr, /could not save -: EPIPE/)
+  assert.notEqual(closed.status, 0)
+  const mixed = await runShell(directory, 'save - 2>&1')
+  assert.match(mixed.stdout, /^Error: - also receives standard error/)
+  assert.notEqual(mixed.status, 0)
 })

@@ -1,6 +1,7 @@
 import { errorMessage } from '../../../base/error-message.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { openSnapshotStore } from '../../../operations/backup/open-store.ts'
+import { findStreamTarget, openOutputStream } from '../../../operations/backup/output-stream.ts'
 import { defaultStoreFlags, isS3 } from '../../../operations/backup/snapshot-store.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
@@ -24,7 +25,8 @@ export const archiveRestore = command({
   takesFile: true,
   description: `Writes a snapshot that 'snapshot restore' and etcdutl accept. Without a time or revision, it holds the newest archived state.
 If several clusters could have that state, the command fails and lists a --cluster flag for each.
-Does not need a server, and does not overwrite an existing file.
+Does not need a server, and does not overwrite an existing file. If <filename> is - for standard output, a pipe, a device, or a
+link to one of them, the snapshot is streamed there, and all messages go to standard error.
 
 ${timeHelp}
 
@@ -44,6 +46,9 @@ ${archiveHelp}`,
     if (keysOnly && point.revision === undefined) throw badArguments('--allow-stale-users needs --to-revision')
     const flagsFor = (name: string, other: string): typeof defaultStoreFlags =>
       isS3(name) || !isS3(other) ? flags : defaultStoreFlags
+    const target = await findStreamTarget(file)
+    await using stream = target === undefined ? undefined : await openOutputStream(file, target)
+    if (stream !== undefined) session.printOnlyToStderr()
     const {
       root,
       archive,
@@ -55,7 +60,7 @@ ${archiveHelp}`,
       point,
     )
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
-    if (await store.exists(file)) throw badArguments(`${file} exists: remove it, or choose another name`)
+    if (stream === undefined && (await store.exists(file))) throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
     const { readHighestRevision } = await import('../../../operations/archive/branches.ts')
     const highestRevision = await readHighestRevision(root)
@@ -69,7 +74,8 @@ ${archiveHelp}`,
           throw error
         }
       }
-      await store.write(file, chunks()).catch((cause: unknown) => {
+      const writing = stream === undefined ? store.write(file, chunks()) : stream.write(chunks())
+      await writing.catch((cause: unknown) => {
         throw readError ?? new Error(`could not write ${file}: ${errorMessage(cause)}`, { cause })
       })
       if (replay.lastPollMs !== undefined) {

@@ -83,6 +83,8 @@ export class Session implements AsyncDisposable {
   #endpoints: Promise<readonly string[]> | undefined
   readonly #promptedPasswords = new Map<string, string>()
   #secretLines: AsyncIterator<string> | undefined
+  /** Receives the results. */
+  #stdout: Writable
 
   constructor(flags: SessionFlags, environment: NodeJS.ProcessEnv, streams: Streams) {
     const { globals } = flags
@@ -93,6 +95,7 @@ export class Session implements AsyncDisposable {
     this.format = format
     this.environment = environment
     this.#streams = streams
+    this.#stdout = streams.stdout
     this.#flags = flags
   }
 
@@ -288,12 +291,17 @@ export class Session implements AsyncDisposable {
 
   /** Writes to stdout. With `-w json`, stdout is reserved for JSON, so previews, prompts and steps go to stderr. */
   out(...chunks: readonly OutputChunk[]): Promise<void> {
-    return write(this.format === 'json' ? this.#streams.stderr : this.#streams.stdout, chunks)
+    return write(this.format === 'json' ? this.#streams.stderr : this.#stdout, chunks)
   }
 
   /** Writes to stdout in every format. For a document, such as a help text or an exported file. */
   outVerbatim(...chunks: readonly OutputChunk[]): Promise<void> {
-    return write(this.#streams.stdout, chunks)
+    return write(this.#stdout, chunks)
+  }
+
+  /** Sends all later output to stderr, in every format. For a command that streams a snapshot. */
+  printOnlyToStderr(): void {
+    this.#stdout = this.#streams.stderr
   }
 
   printStderr(line: string): void {
