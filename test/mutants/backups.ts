@@ -81,8 +81,16 @@ export const backupMutants: readonly Mutant[] = [
     { 'a shortened listing is trusted': ['await confirmEnd(highest)', 'true'] },
     'src/operations/archive/s3-archive.test.ts',
   ),
+  ...mutate('operations/retention/room-plan.ts', {
+    'the newest snapshots make room': ['continued.slice(0, -olderSnapshotsMin)', 'continued'],
+    'snapshots are deleted in vain': ['return []', 'return chosen'],
+  }),
+  ...mutate('operations/retention/kept-files.ts', {
+    'a kept file of etcd is replaced by its records': [" && contents === 'continued'", ''],
+    'a damaged file replaces a kept one': ['!later.isEncrypted &&', 'false &&'],
+  }),
   ...mutate('operations/retention/full-store.ts', {
-    'a damaged snapshot stands in for the new one': ['digest === trailer', 'true'],
+    'a damaged snapshot stands in for the new one': ['await isIntact(series, name)', 'true'],
     'a running save loses its partial file': ['< abandonedAfterMs', '< -abandonedAfterMs'],
   }),
   ...mutate('state/cluster/origin.ts', {

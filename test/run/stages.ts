@@ -57,6 +57,7 @@ export const stages: Readonly<Record<string, Stage>> = {
       'src/operations/backup/s3-store.test.ts',
       'src/operations/follower/follower.test.ts',
       'src/operations/retention/full-store.test.ts',
+      'src/operations/retention/kept-files.test.ts',
       'src/operations/retention/retention.test.ts',
       'src/platform/io/dns/stub-resolver.test.ts',
       'src/platform/telemetry/tracing.test.ts',

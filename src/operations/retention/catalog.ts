@@ -1,8 +1,10 @@
 /** Names, lists and describes the snapshots of a series: those whose names differ only in `{time}`. */
 import { errorMessage } from '../../base/error-message.ts'
+import { digestBytes } from '../../client/snapshot.ts'
 import { DecryptedFile, IdentityNeeded, readHead, unlock } from '../backup/age-file.ts'
 import {
   findObjectFault,
+  hashSnapshot,
   isCold,
   parsePartName,
   type SnapshotStore,
@@ -15,6 +17,13 @@ import { originSuffix, readOriginFile, type SnapshotDescription } from './origin
 export interface ListedSnapshot {
   readonly name: string
   readonly timeMs: number
+}
+
+/** Where a save stores its snapshot. */
+export interface Destination {
+  readonly store: SnapshotStore
+  readonly signal: AbortSignal
+  warn(message: string): void
 }
 
 const timePlaceholder = '{time}'
@@ -132,6 +141,13 @@ export function openHistory(
     const history = await (head === undefined ? readHistory(stored, onRead) : openEncrypted(stored, head))
     return { ...history, bytes: stored.bytes, isEncrypted: head !== undefined }
   })
+}
+
+/** True if an unencrypted snapshot matches its SHA-256. */
+export async function isIntact({ store, signal }: Destination, name: string): Promise<boolean> {
+  const file = await store.open(name)
+  const { digest, trailer } = await hashSnapshot(file, file.bytes - digestBytes, signal).finally(() => file.close())
+  return digest === trailer
 }
 
 /** Opens a file for `adopt`, whose result owns it. Closes the file if `adopt` fails. */

@@ -19,25 +19,22 @@
 import { lstat } from 'node:fs/promises'
 import { assert } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { digestBytes } from '../../client/snapshot.ts'
 import {
   copyChunks,
   fileStore,
   findObjectFault,
-  hashSnapshot,
   isOutOfSpace,
   isS3,
   isUnusableDirectory,
-  type SnapshotStore,
   writeTemporaryCopy,
 } from '../backup/snapshot-store.ts'
-import { isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory } from './catalog.ts'
+import { type Destination, isIntact, isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory } from './catalog.ts'
 import { findDiscontinuity } from './continuity.ts'
 import { isDiskFull, measureRoom, measureSnapshot } from './disk-space.ts'
 import { encodeFingerprint, fingerprintSuffix, identifyFile } from './fingerprint.ts'
 import type { History } from './history.ts'
 import { encodeSnapshot, type NewSnapshot, openNewHistory, readBack } from './new-snapshot.ts'
-import { type Destination, keepIfIrreplaceable } from './replace.ts'
+import { keepIfIrreplaceable } from './replace.ts'
 import { applyRetention } from './retention.ts'
 import { chooseOldestForRoom, olderSnapshotsMin, type SizedSnapshot } from './room-plan.ts'
 
@@ -230,11 +227,4 @@ async function checkFallback(
   // Without the private key, the fingerprint is the evidence: it was written after a read-back, and has the file's size.
   if (reason !== undefined || older.isEncrypted) return reason
   return (await isIntact(series, name)) ? undefined : 'it does not match its SHA-256'
-}
-
-/** True if an unencrypted snapshot matches its SHA-256. */
-export async function isIntact({ store, signal }: Destination, name: string): Promise<boolean> {
-  const file = await store.open(name)
-  const { digest, trailer } = await hashSnapshot(file, file.bytes - digestBytes, signal).finally(() => file.close())
-  return digest === trailer
 }

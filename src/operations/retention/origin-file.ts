@@ -16,6 +16,8 @@ export interface SnapshotDescription extends Standing {
   /** The size of the stored file. */
   readonly bytes: number
   readonly isEncrypted: boolean
+  /** The result of `identifyFile` for an encrypted snapshot with a fixed name. Release 0.9 does not write it. */
+  readonly fileId?: string | undefined
 }
 
 const intro = 'keelson-origin/v1'
@@ -26,8 +28,8 @@ export async function writeOriginFile(
   name: string,
   snapshot: SnapshotDescription,
 ): Promise<void> {
-  const { bytes, isEncrypted, revision, authRevision, appliedIndex, memberIds, origin } = snapshot
-  const json = JSON.stringify({ bytes, isEncrypted, revision, authRevision, appliedIndex, memberIds, origin })
+  const { bytes, isEncrypted, fileId, revision, authRevision, appliedIndex, memberIds, origin } = snapshot
+  const json = JSON.stringify({ bytes, isEncrypted, fileId, revision, authRevision, appliedIndex, memberIds, origin })
   await store.write(name + originSuffix, Readable.from([Buffer.from(`${intro}\n${json}\n${checksum(name, json)}\n`)]))
 }
 

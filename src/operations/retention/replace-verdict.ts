@@ -8,6 +8,8 @@ import { defined } from '../../base/assert.ts'
 
 /** Each string is a clause about the old file. */
 export interface ReplaceFacts {
+  /** The old file's revision, if the comparison is complete. */
+  readonly revision?: number | undefined
   /** The evidence of a complete comparison that the old file has writes which the new snapshot lacks. */
   readonly lostWrites?: string | undefined
   /** Why the comparison has failed. The remaining facts are gathered only in that case. */

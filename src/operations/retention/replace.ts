@@ -1,12 +1,11 @@
 /**
  * Keeps a save from destroying the only copy of a write. If the name is taken by a snapshot with writes that the new one lacks, as
- * after a member came back empty, the old file gets the name `NAME.kept-TIME-ID` first.
+ * after a member came back empty, the old file first gets a second name from `kept-files.ts`.
  *
  * Invariants:
  *  1. The old file has its second name, durably, before the new file replaces it. A crash in between leaves both names.
  *  2. That name belongs to no series, so retention and the search for the latest backup never see it.
  */
-import { randomBytes } from 'node:crypto'
 import { lstat } from 'node:fs/promises'
 import { errorMessage } from '../../base/error-message.ts'
 import { IdentityNeeded } from '../backup/age-file.ts'
@@ -19,16 +18,11 @@ import {
   type SnapshotStore,
 } from '../backup/snapshot-store.ts'
 import { predates } from '../lineage/inference.ts'
-import { nameSnapshot, openHistory } from './catalog.ts'
+import { type Destination, openHistory } from './catalog.ts'
 import { findLostWrites, type SnapshotState } from './continuity.ts'
+import { deleteReplacedFiles, nameKeptFile } from './kept-files.ts'
 import { readOriginFile } from './origin-file.ts'
 import { judgeReplacement, type ReplaceFacts, type UnreadFile } from './replace-verdict.ts'
-
-export interface Destination {
-  readonly store: SnapshotStore
-  readonly signal: AbortSignal
-  warn(message: string): void
-}
 
 /** Opens the snapshot that is about to be stored. */
 export type OpenNewSnapshot = () => Promise<SnapshotState & Partial<AsyncDisposable>>
@@ -57,17 +51,19 @@ export async function keepIfIrreplaceable(
 ): Promise<void> {
   const { store, warn } = destination
   if (!(await isTaken(store, name))) return
-  const verdict = judgeReplacement(await gatherFacts(destination, name, open))
+  const facts = await gatherFacts(destination, name, open)
+  const verdict = judgeReplacement(facts)
   if (verdict.action === 'replaceUncompared')
     warn(`the old ${name} is replaced without a comparison: ${verdict.reason}`)
   if (verdict.action !== 'keep') return
   const { reason } = verdict
-  const keptName = `${name}${nameSnapshot('.kept-{time}', Date.now())}-${randomBytes(4).toString('hex')}`
+  const keptName = nameKeptFile(name, facts.revision)
   await addName(destination, name, keptName).catch((cause: Error) => {
     const problem = `the old file has writes that the new snapshot lacks, and could not be renamed: ${cause.message}`
     throw new Error(`${problem}. Move it, or save under another name`, { cause })
   })
   warn(`renamed the old ${name} to ${keptName}, because the new snapshot lacks some of its writes: ${reason}`)
+  await deleteReplacedFiles(destination, name, keptName)
 }
 
 async function gatherFacts(destination: Destination, name: string, open: OpenNewSnapshot): Promise<ReplaceFacts> {
@@ -92,7 +88,7 @@ async function compare({ store, signal }: Destination, name: string, open: OpenN
   })
   const newer = await open()
   try {
-    return { lostWrites: await findLostWrites(newer, older) }
+    return { revision: older.revision, lostWrites: await findLostWrites(newer, older) }
   } catch (error) {
     const lostByRecords = await findLostWrites({ ...newer, changes: undefined }, older)
     return { readError: errorMessage(error), lostByRecords }

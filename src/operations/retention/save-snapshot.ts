@@ -5,6 +5,7 @@ import type { OutputStream } from '../backup/output-stream.ts'
 import { isOutOfSpace, isS3, type SnapshotStore } from '../backup/snapshot-store.ts'
 import { hasTime } from './catalog.ts'
 import { isDiskFull } from './disk-space.ts'
+import { identifyFile } from './fingerprint.ts'
 import { deleteAbandonedParts, mayMakeRoom, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
 import { encodeSnapshot, type NewSnapshot, openNewHistory } from './new-snapshot.ts'
 import { type SnapshotDescription, writeOriginFile } from './origin-file.ts'
@@ -155,7 +156,9 @@ async function describeFile(save: Save, saved: NewSnapshot): Promise<void> {
   await using history = await runStep(save, `read ${name} back`, openNewHistory(store, saved, signal))
   result.revision = history.revision
   if (saved.envelope === undefined) return
-  await recordOrigin(save, { ...history, bytes: await store.size(name), isEncrypted: true }, 'the next save compares')
+  const bytes = await store.size(name)
+  const fileId = identifyFile(saved.envelope.head, bytes)
+  await recordOrigin(save, { ...history, bytes, isEncrypted: true, fileId }, 'the next save compares')
 }
 
 async function verifyAndPrune(save: Save, saved: NewSnapshot): Promise<void> {

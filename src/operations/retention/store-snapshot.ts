@@ -8,9 +8,9 @@ import {
   writeFileAtomically,
   writeTemporaryCopy,
 } from '../backup/snapshot-store.ts'
-import { listSnapshots, openHistory } from './catalog.ts'
+import { isIntact, listSnapshots, openHistory } from './catalog.ts'
 import { findLostWrites, type SnapshotState } from './continuity.ts'
-import { isIntact, type Series } from './full-store.ts'
+import type { Series } from './full-store.ts'
 import { encodeSnapshot, type NewSnapshot, openNewHistory, writeSnapshot } from './new-snapshot.ts'
 import { isTaken, keepIfIrreplaceable, type OpenNewSnapshot } from './replace.ts'
 

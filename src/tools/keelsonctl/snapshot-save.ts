@@ -20,8 +20,8 @@ export const snapshotSave = command({
 If no member can confirm that with a quorum, it saves the newest data, and warns. With --keep, it then deletes nothing,
 stores each revision only once, and fails.
 
-If <filename> holds a snapshot with writes that the new one lacks, that file is renamed to <filename>.kept-TIME-ID, and is
-never deleted.
+If <filename> holds a snapshot with writes that the new one lacks, that file is renamed to <filename>.kept-TIME-ID-rREVISION.
+Only a later kept file of the same history replaces it.
 
 The file is written as <filename>.ID.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
