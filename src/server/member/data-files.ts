@@ -119,3 +119,8 @@ export function divergenceMarkerPath(state: string): string {
 export function etcdDatabasePath(member: string): string {
   return join(member, 'snap', 'db')
 }
+
+/** The name of etcd's database after an import. A higher `number` gives another name, in case the first is taken. */
+export function importedDatabasePath(member: string, number = 1): string {
+  return join(member, 'snap', number === 1 ? 'db.imported' : `db.imported.${number}`)
+}

@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
@@ -139,7 +140,7 @@ test("a migration continues etcd's response header: ids, revision and term", asy
   const before = await runEtcd()
   await using server = await KeelsonProcess.start({ dataDir: join(folder.path, 'etcd') })
   assert.deepEqual(await headerAt(server), { ...before, revision: before.revision + 1, raftTerm: before.raftTerm + 1 })
-  assert.match(server.transcript(), /a backup that copies it holds old data/)
+  assert.deepEqual(readdirSync(join(folder.path, 'etcd/member/snap')), ['db.imported'])
 })
 
 test('the data of a running etcd is not migrated', async (t) => {

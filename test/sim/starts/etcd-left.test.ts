@@ -7,6 +7,7 @@ import { writeInitialState } from '../../../src/server/member/directory/bootstra
 import type { Host } from '../../../src/server/member/host.ts'
 import { copyState } from '../../../src/server/member/start/import-backup.ts'
 import { initializeMember } from '../../../src/server/member/start/initialize-member.ts'
+import { forgetKnownBackups, recordKnownBackups } from '../../../src/server/member/start/known-backups.ts'
 import { EtcdDatabase } from '../../../src/state/etcd-database/database.ts'
 import { RowCounter } from '../../../src/storage/engine/applied.ts'
 import { readEtcdLog } from '../../../src/storage/etcd-files/etcd-wal.ts'
@@ -15,6 +16,7 @@ import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import {
   databasePath,
   etcdFilesOf,
+  importedPath,
   logPath,
   promotedFilesOf,
   v2FilesOf,
@@ -113,6 +115,8 @@ test('an etcd database without its WAL fails startup with an explanation instead
     { left: [...left], walDir: '/elsewhere', says: /It is in \/data\/member\/wal: start without --wal-dir/ },
     { left: [[databasePath, database.subarray(0, 8192)]], says: /but its log is missing/ },
     { left: [[logPath, log]], says: /contains an etcd log, but its database \/data\/member\/snap\/db is missing/ },
+    { left: [[importedPath, database]], says: /db.imported is etcd's database from before an import/ },
+    { left: [['snap/db.imported', database]], says: /\/data is the `member` subdirectory/ },
     { left: [['snap/db', database]], says: /\/data is the `member` subdirectory .* use --data-dir=\// },
   ]
   for (const { left: found, walDir = '', says } of rows) {
@@ -145,4 +149,47 @@ test("a new cluster is created next to the empty database of etcd's failed first
     await put(host, 'k', 'v')
     assert.deepEqual(await keysOf(host), ['k=v@2'])
   })
+})
+
+/** Returns the files of an import by release 0.9, which left the database in place, and recorded it as known. */
+async function importLikeLastRelease(left: ReadonlyMap<string, Buffer>): Promise<Files> {
+  const files = await diskWith(left)
+  await withDrainedMember(files, {}, (host) => put(host, 'new', 'v'))
+  await files.rename(`${dataDir}/${importedPath}`, `${dataDir}/${databasePath}`)
+  await forgetKnownBackups(files, `${dataDir}/member`)
+  await recordKnownBackups(files, `${dataDir}/member`)
+  return files
+}
+
+async function writeDatabase(files: Files, bytes: Buffer): Promise<void> {
+  const file = await files.open(`${dataDir}/${databasePath}`, { mode: 'create' })
+  await file.write([bytes], 0)
+  await file.close()
+}
+
+test('the database of an earlier import is renamed, and no later file replaces it', async () => {
+  const left = await leftBy(etcdFilesOf)
+  const database = left.get(databasePath) ?? Buffer.alloc(0)
+  const files = await importLikeLastRelease(left)
+  await withDrainedMember(files, {}, async (host) => assert.equal((await keysOf(host)).length, 3))
+  assert.deepEqual(await files.list(`${dataDir}/member/snap`), ['db.imported'])
+  // A failed start of etcd leaves an empty database.
+  await writeDatabase(files, await withBucket(database, 'key', []))
+  await withDrainedMember(files, {}, keysOf)
+  assert.deepEqual((await files.list(`${dataDir}/member/snap`)).toSorted(), ['db.imported', 'db.imported.2'])
+  assert.deepEqual(await files.readFile(`${dataDir}/${importedPath}`), database)
+  // The site's old procedure restores the copy that its job made.
+  await writeDatabase(files, database)
+  await assert.rejects(openMemberOnDisk(files, {}), /a backup was copied over this member's data/)
+})
+
+test("a member starts although it may not rename etcd's database", async (t) => {
+  const files = await importLikeLastRelease(await leftBy(etcdFilesOf))
+  const rename = files.rename.bind(files)
+  const denied = Object.assign(new Error('permission denied'), { code: 'EACCES' })
+  t.mock.method(files, 'rename', (from: string, to: string) =>
+    from.endsWith(databasePath) ? Promise.reject(denied) : rename(from, to),
+  )
+  for (const _start of [1, 2])
+    await withDrainedMember(files, {}, async (host) => assert.equal((await keysOf(host)).length, 3))
 })

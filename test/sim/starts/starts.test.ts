@@ -134,6 +134,8 @@ test("etcd's files stay unchanged until the migration is complete", async (t) =>
       await withDrainedMember(files, {}, async (host) => assert.deepEqual(await keysOf(host), ['a=v@2', 'b=v@3']))
       const aside = await segmentsIn(files, `${walDir}/etcd`)
       assert.equal(aside.length, 1, 'its log stays')
+      assert.deepEqual(await files.list(`${dataDir}/member/snap`), ['db.imported'])
+      assert.deepEqual(disk.peek(`${dataDir}/member/snap/db.imported`), left.get('member/snap/db'))
     },
   })
 })

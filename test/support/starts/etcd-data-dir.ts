@@ -15,6 +15,7 @@ import { BoltReader } from '../../../src/storage/etcd-files/bolt/reader.ts'
 import { BoltWriter } from '../../../src/storage/etcd-files/bolt/writer.ts'
 
 export const databasePath = 'member/snap/db'
+export const importedPath = 'member/snap/db.imported'
 export const logPath = 'member/wal/0000000000000000-0000000000000000.wal'
 
 type LogRecord = readonly [type: number, data: Buffer]

@@ -6,7 +6,7 @@ import { dirname } from 'node:path'
 import type { Files } from '../../../platform/io/files.ts'
 import { BoltCorruptError, BoltReader } from '../../../storage/etcd-files/bolt/reader.ts'
 import { etcdLogFiles } from '../../../storage/etcd-files/etcd-wal.ts'
-import { etcdDatabasePath, walDirectory } from '../data-files.ts'
+import { etcdDatabasePath, importedDatabasePath, walDirectory } from '../data-files.ts'
 import type { DataDirectory } from '../directory/data-directory.ts'
 import type { EtcdData } from './import-etcd-data.ts'
 
@@ -20,6 +20,7 @@ export async function requireCompleteEtcdData(
   directory: DataDirectory,
   found: EtcdData | undefined,
 ): Promise<EtcdData | undefined> {
+  await rejectEarlierImport(files, directory)
   if (found === undefined) {
     await rejectMemberDirectory(files, directory)
     return undefined
@@ -39,6 +40,21 @@ export async function requireCompleteEtcdData(
       `If the log is lost, keep this file and restore it into a new data directory: ` +
       `keelsonctl snapshot restore ${database} --skip-hash-check --data-dir NEW`,
   )
+}
+
+/** Fails if a member was imported into this directory, and has lost its files. A new cluster would hide that loss. */
+async function rejectEarlierImport(files: Files, { member, wal }: DataDirectory): Promise<void> {
+  const imported = importedDatabasePath(member)
+  if (!(await holdsData(files, imported)) || (await holdsData(files, etcdDatabasePath(member)))) return
+  throw new Error(
+    `${imported} is etcd's database from before an import, but the log that Keelson has written since is missing: there is none in ${wal}. ` +
+      'Check --wal-dir, or restore a backup. To return to the data from before the import: ' +
+      `keelsonctl snapshot restore ${imported} --skip-hash-check --data-dir NEW`,
+  )
+}
+
+async function holdsData(files: Files, database: string): Promise<boolean> {
+  return !(await isUnused(files, database, (await files.stat(database))?.bytes ?? 0))
 }
 
 /** A failed first start of etcd leaves a database with no members and no keys, and no WAL. */
@@ -66,6 +82,7 @@ async function missingWalHint(files: Files, { member, wal }: DataDirectory): Pro
 
 /** Fails if `--data-dir` points to etcd's `member` directory instead of its parent. */
 async function rejectMemberDirectory(files: Files, { path }: DataDirectory): Promise<void> {
-  if ((await files.stat(etcdDatabasePath(path))) === undefined) return
+  const database = (await files.stat(etcdDatabasePath(path))) ?? (await files.stat(importedDatabasePath(path)))
+  if (database === undefined) return
   throw new Error(`${path} is the \`member\` subdirectory of an etcd data directory: use --data-dir=${dirname(path)}`)
 }

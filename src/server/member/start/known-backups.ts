@@ -2,7 +2,7 @@
  * Notices restored data in the places where a member never reads it: `member/snap/db`, and `member/member`, which
  * `cp -r` and `mv` create if their target exists.
  *
- * An import leaves etcd's database behind, and an earlier release ignored both places. The member therefore records what
+ * An earlier release left etcd's database there after an import, and ignored both places. The member therefore records what
  * it first found there, in the name of an empty file, which a crash cannot tear: `member/known.<database>.<nested>`.
  */
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ export async function recordKnownBackups(files: Files, member: string): Promise<
   await (await files.open(join(member, name), { mode: 'create' })).close()
 }
 
-/** Call before a new member is created in the directory. */
+/** Call before a new member is created in the directory, or before the places are recorded again. */
 export async function forgetKnownBackups(files: Files, member: string): Promise<void> {
   const name = await findRecord(files, member)
   if (name !== undefined) await files.unlink(join(member, name))

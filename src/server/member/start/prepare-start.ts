@@ -26,6 +26,7 @@ import { changeEngine } from './change-engine.ts'
 import { type ForceNewClusterMode, findInterruptedForceNewCluster, runForceNewCluster } from './force-new-cluster.ts'
 import { chooseSkip, importBackup } from './import-backup.ts'
 import { type EtcdData, findEtcdData, importEtcdData, inspectEtcdData } from './import-etcd-data.ts'
+import { renameImportedDatabase } from './imported-database.ts'
 import { requireCompleteEtcdData } from './incomplete-etcd-data.ts'
 import { type InitialLog, initializeMember } from './initialize-member.ts'
 import { rejectMissingWal, removeUnfinishedLog } from './interrupted-start.ts'
@@ -105,16 +106,14 @@ export async function prepareStart(options: PrepareOptions): Promise<{ readonly 
   }
   await deleteKeptLogIfDiskIsFull(options)
   await recordKnownBackups(files, directory.member)
-  if (etcd !== undefined) {
-    await moveEtcdLogAside(files, directory.wal)
-    await warnOfStaleDatabase(options, etcd)
-  }
+  if (etcd !== undefined) await moveEtcdLogAside(files, directory.wal)
   await recoverState(options)
   const forceMode =
     (await findInterruptedForceNewCluster(files, directory.member)) ??
     requestedForceMode(options.config) ??
     (etcd !== undefined && (await hasNoVoter(files, directory)) ? 'byOperator' : undefined)
   if (forceMode !== undefined) await runForceNewCluster(options, forceMode)
+  await renameImportedDatabase(files, directory.member, options.logger)
   return { bootstrapped: false }
 }
 
@@ -126,14 +125,6 @@ async function syncDirectories(files: Files, { path, member, wal }: DataDirector
   for (const directory of [wal, member, path]) {
     if ((await files.stat(directory))?.isDirectory === true) await files.syncDirectory(directory)
   }
-}
-
-async function warnOfStaleDatabase({ files, logger }: PrepareOptions, { database }: EtcdData): Promise<void> {
-  if ((await files.stat(database)) === undefined) return
-  logger.warn("etcd's database file is not updated: a backup that copies it holds old data", {
-    path: database,
-    advice: "back up with 'keelsonctl snapshot save', and delete this file once you will not return to etcd",
-  })
 }
 
 function requestedForceMode({ forceNewCluster }: StartConfig): ForceNewClusterMode | undefined {
@@ -249,6 +240,6 @@ async function importFromEtcd(options: PrepareOptions, data: EtcdData): Promise<
     'local-member-id': hexId(memberId),
     'cluster-id': hexId(clusterId),
   })
-  await warnOfStaleDatabase(options, data)
+  await renameImportedDatabase(files, directory.member, logger)
   return { bootstrapped: false }
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { cp, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
-import { databasePath, etcdFilesOf } from '../../../../test/support/starts/etcd-data-dir.ts'
+import { databasePath, etcdFilesOf, importedPath } from '../../../../test/support/starts/etcd-data-dir.ts'
 import { keysOf, put, type Start, self, withRunningMember } from '../../../../test/support/starts/member-on-disk.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { type Clock, realClock, type Timer } from '../../../platform/io/clock.ts'
@@ -101,8 +101,8 @@ test("an imported member restarts with etcd's files, and after they are damaged 
   await cp(join(restored, 'etcd'), config.dataDir, { recursive: true })
   await run(config, (host) => put(host, 'k', 'new'))
   await run(config, keysOf)
-  await writeFile(join(config.dataDir, databasePath), Buffer.alloc(16_384, 1))
-  for (const name of ['nothing', 'member/wal/etcd', databasePath]) {
+  await writeFile(join(config.dataDir, importedPath), Buffer.alloc(16_384, 1))
+  for (const name of ['nothing', 'member/wal/etcd', importedPath]) {
     await rm(join(config.dataDir, name), { recursive: true, force: true })
     assert.deepEqual(await run(config, keysOf), ['k=new@3'])
   }
