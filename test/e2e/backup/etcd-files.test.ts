@@ -19,6 +19,7 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
+import { migrationExamples } from '../../support/migration-guide.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -41,6 +42,13 @@ async function keelsonctl(...args: string[]): Promise<string> {
   const { status, stdout, stderr } = await runKeelsonctl(args)
   assert.equal(status, 0, `${args.join(' ')}\n${stderr}`)
   return stdout
+}
+
+/** Returns the flags of a command in the guide's offline move, without those that name the directory and the members. */
+function findMoveFlags(command: string): string[] {
+  const example = migrationExamples('migration.md', 'Move offline').find((block) => block.includes(command))
+  const flags = example?.match(/--[\w-]+(?: [^-\s]\S*)?/g) ?? assert.fail(`the guide has no ${command}`)
+  return flags.filter((flag) => !/^--(name|data-dir|initial-)/.test(flag)).flatMap((flag) => flag.split(' '))
 }
 
 /** Writes every kind of data that a store can hold. */
@@ -108,7 +116,7 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
     await etcd.stop()
   }
   const [ours, theirs] = [join(folder.path, 'ours'), join(folder.path, 'theirs')]
-  await keelsonctl('snapshot', 'restore', file, '--data-dir', ours, '--bump-revision=0')
+  await keelsonctl('snapshot', 'restore', file, '--data-dir', ours, ...findMoveFlags('keelsonctl snapshot restore'))
   await etcdutl('snapshot', 'restore', file, '--data-dir', theirs)
   for (const dataDir of [ours, theirs, join(folder.path, 'etcd')]) {
     // The second start finds Keelson's data next to etcd's.
@@ -121,6 +129,13 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
       await server.stop()
     }
   }
+  const returned = join(folder.path, 'returned')
+  const imported = join(folder.path, 'etcd/member/snap/db.imported')
+  const undoFlags = findMoveFlags('etcdutl snapshot restore')
+  await etcdutl('snapshot', 'restore', imported, '--data-dir', join(returned, 'etcd'), ...undoFlags)
+  await using etcd = await EtcdProcess.start(returned)
+  using client = new TestClient(etcd.endpoint)
+  assert.deepEqual(await seen(client), before)
 })
 
 test("a migration continues etcd's response header: ids, revision and term", async (t) => {
