@@ -14,6 +14,7 @@ import { realClock, sleep } from '../../platform/io/clock.ts'
 import { httpGet } from './shared/member-http.ts'
 import { logInForRescue } from './shared/rescue-login.ts'
 import type { Session } from './shared/session.ts'
+import { checkSource } from './snapshot-standby.ts'
 
 /** Long enough for an election. A longer `--command-timeout` is meant for the transfer, and must not delay a rescue. */
 const confirmMsMax = 10_000
@@ -40,6 +41,8 @@ interface CheckedCandidate extends Candidate {
 export interface SnapshotMember extends Candidate, Disposable {
   /** Says why the snapshot may lack acknowledged writes. Undefined if it has them all. */
   readonly doubt: string | undefined
+  /** Says why the snapshot of a standby may lack its source's writes. Unlike a doubt, this only causes a warning. */
+  readonly lostSource: string | undefined
 }
 
 /**
@@ -57,10 +60,12 @@ export async function chooseMember(session: Session, signal: AbortSignal): Promi
     const checked = await checkAll(candidates, session, signal)
     const current = checked.filter(({ failure }) => failure === undefined)
     requireOneCluster(current)
+    const clients = current.map(({ client }) => client)
+    const lostSource = await checkSource(clients, getTimeoutMs(session), signal)
     chosen = current[0] ?? (await findNewest(checked, session, signal))
     const { endpoint, client, token, failure } = chosen
     const doubt = failure && `${endpoint} could not confirm with a quorum that it is up to date (${failure.message})`
-    return { endpoint, client, token, doubt, [Symbol.dispose]: () => client.close() }
+    return { endpoint, client, token, doubt, lostSource, [Symbol.dispose]: () => client.close() }
   } finally {
     for (const { client } of candidates) if (client !== chosen?.client) client.close()
   }

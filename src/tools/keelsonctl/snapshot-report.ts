@@ -22,10 +22,12 @@ interface SavedSnapshot {
 export async function printSaveResult(
   session: Session,
   name: string,
-  { version, doubt }: OpenSource,
+  source: OpenSource,
   result: SaveResult,
 ): Promise<void> {
   const { digest, revision, steps, failure } = result
+  const { version } = source
+  const doubt = source.doubt ?? source.lostSource
   await session.out(...describeResult(name, version, result).map((line) => `${line}\n`))
   if (result.deletedForRoom > 0) session.printStderr(`Warning: ${describeFullDisk(result.deletedForRoom)}`)
   if (digest === undefined) return

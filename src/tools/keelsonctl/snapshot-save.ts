@@ -18,7 +18,7 @@ export const snapshotSave = command({
   takesFile: true,
   description: `Saves a snapshot of one member to a file. Among the endpoints, the command chooses a member that has every acknowledged write.
 If no member can confirm that with a quorum, it saves the newest data, and warns. With --keep, it then deletes nothing,
-stores each revision only once, and fails.
+stores each revision only once, and fails. At a standby that has lost its source, the command only warns.
 
 If <filename> holds a snapshot with writes that the new one lacks, that file is renamed to <filename>.kept-TIME-ID-rREVISION.
 Only a later kept file of the same history replaces it.

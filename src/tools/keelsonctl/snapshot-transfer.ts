@@ -12,6 +12,8 @@ import { chooseMember, readStatus, type SnapshotMember } from './snapshot-member
 export interface OpenSource extends SnapshotSource, Disposable {
   /** The server's version. Empty for a directory, and before the first transfer. */
   readonly version: string
+  /** Says why the snapshot of a standby may lack its source's writes. */
+  readonly lostSource: string | undefined
 }
 
 export interface TransferOptions {
@@ -26,6 +28,7 @@ export interface TransferOptions {
 export function openDirectorySource(session: Session, path: string, flags: DirectoryFlags): OpenSource {
   return {
     doubt: undefined,
+    lostSource: undefined,
     version: '',
     transfer: (write) => snapshotDirectory(path, flags, session, write),
     describe: () => Promise.reject(new Error('TMPDIR has no room for the new snapshot')),
@@ -46,6 +49,7 @@ export async function openMemberSource(session: Session, options: TransferOption
   let version = ''
   return {
     doubt: member.doubt,
+    lostSource: member.lostSource,
     get version() {
       return version
     },

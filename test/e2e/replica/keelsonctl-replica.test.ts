@@ -103,6 +103,7 @@ test('a promotion without the source reports the loss, also when the source retu
   await using replica = await KeelsonProcess.start({ dataDir: `${data.path}/replica`, args: [`--follow=${sourceUrl}`] })
   const { expect, until } = keelsonctlAt(replica.endpoint)
   await until('replica status', 0, /run: keelsonctl replica promote$/m)
+  await expect(`snapshot save ${data.path}/linked.db`, 0, /^Snapshot saved at .*\nServer version .*\n$/)
   await source.stop()
   {
     // The source accepts a write at an address that the replica does not know.
@@ -111,6 +112,7 @@ test('a promotion without the source reports the loss, also when the source retu
     await client.kv.put('lost', 'yes')
   }
   await until('replica status', 0, /^Last contact: .*^WARNING: revisions are not being copied/ms)
+  await expect(`snapshot save ${data.path}/{time}.db --keep=1`, 0, /^Warning: this standby has lost its source/m)
   assert.match(await scrape(replica.endpoint), /^keelson_replica_remote_up_count\{remote="source"\} 0$/m)
   await expect('replica promote --source-lost', 0, /complete at \d{4}-.*Z\.\nLater writes to the source are lost/)
   await expect('replica forget', 1, /has not been fenced.*--force/)
