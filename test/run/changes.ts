@@ -230,7 +230,11 @@ export const rows: readonly Row[] = [
     paths: guides('kubernetes.md'),
     kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops', 'security/cert-manager'],
   },
-  { paths: guides('migration.md'), tests: ['test/e2e/backup/etcd-files'], kubernetes: ['api/kubeadm', 'replica/chart-replica'] },
+  {
+    paths: guides('migration.md'),
+    tests: ['test/e2e/backup/etcd-files'],
+    kubernetes: ['api/kubeadm', 'replica/chart-replica'],
+  },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: guides('security.md'), tests: ['test/e2e/security/security-table'] },
   { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/'] },

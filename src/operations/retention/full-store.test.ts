@@ -45,7 +45,12 @@ function createSeries(t: TestContext, keep: number, capacity: number, code = 'ED
     warn: () => {},
   }
   const name = (index: number): string => nameSnapshot(pattern, startMs + 1000 * (index + 1))
-  return { series, name, deletedForRoom, remaining: () => [0, 1, 2, 3, 4, 5].filter((index) => existsSync(name(index))) }
+  return {
+    series,
+    name,
+    deletedForRoom,
+    remaining: () => [0, 1, 2, 3, 4, 5].filter((index) => existsSync(name(index))),
+  }
 }
 
 // biome-ignore format: one row per case

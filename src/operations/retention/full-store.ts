@@ -28,7 +28,15 @@ import {
   isUnusableDirectory,
   writeTemporaryCopy,
 } from '../backup/snapshot-store.ts'
-import { type Destination, isIntact, isSeries, type ListedSnapshot, listParts, listSnapshots, openHistory } from './catalog.ts'
+import {
+  type Destination,
+  isIntact,
+  isSeries,
+  type ListedSnapshot,
+  listParts,
+  listSnapshots,
+  openHistory,
+} from './catalog.ts'
 import { findDiscontinuity } from './continuity.ts'
 import { isDiskFull, measureRoom, measureSnapshot } from './disk-space.ts'
 import { encodeFingerprint, fingerprintSuffix, identifyFile } from './fingerprint.ts'
@@ -186,7 +194,8 @@ async function deleteForRoom({ store, onDeletedForRoom }: Series, name: string):
 async function measureFingerprint({ envelope }: NewSnapshot, history: History, snapshotBytes: number): Promise<number> {
   if (envelope === undefined) return 0
   let bytes = 0
-  for await (const chunk of encodeFingerprint(history, identifyFile(envelope.head, snapshotBytes))) bytes += chunk.length
+  for await (const chunk of encodeFingerprint(history, identifyFile(envelope.head, snapshotBytes)))
+    bytes += chunk.length
   return bytes
 }
 

@@ -32,7 +32,10 @@ const cases: readonly (readonly [later: string, earlier: Standing, change: Parti
 ]
 for (const [title, earlier, change, contents, replaces] of cases) {
   test(`${title} ${replaces ? 'replaces' : 'does not replace'} a kept file`, () => {
-    assert.equal(replacesKeptFile({ ...earlier, revision: 9, appliedIndex: 12, ...change }, earlier, contents), replaces)
+    assert.equal(
+      replacesKeptFile({ ...earlier, revision: 9, appliedIndex: 12, ...change }, earlier, contents),
+      replaces,
+    )
   })
 }
 

@@ -88,7 +88,12 @@ async function deleteIfReplaced(
     if (await store.exists(description)) await store.remove(description)
 }
 
-async function isReplaced(destination: Destination, name: string, later: SnapshotState, laterName: string): Promise<boolean> {
+async function isReplaced(
+  destination: Destination,
+  name: string,
+  later: SnapshotState,
+  laterName: string,
+): Promise<boolean> {
   await using earlier = await openKeptFile(destination, name)
   if (earlier === undefined) return false
   // Two concurrent saves can keep the same state, and must not delete each other's copy.

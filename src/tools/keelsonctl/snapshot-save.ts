@@ -94,7 +94,18 @@ history's oldest snapshots until the new one fits, and warns. It does so only if
         ? openDirectorySource(session, flags['data-dir'], flags)
         : await openMemberSource(session, { name, isStream, timeoutMs, signal })
       const needsRevision = session.format === 'json'
-      const result = await saveSnapshot({ source, store, pattern, name, stream, keep, recipients, needsRevision, signal, warn })
+      const result = await saveSnapshot({
+        source,
+        store,
+        pattern,
+        name,
+        stream,
+        keep,
+        recipients,
+        needsRevision,
+        signal,
+        warn,
+      })
       await printSaveResult(session, name, source, result)
       if (result.failure !== undefined) throw result.failure
       const reportFile = flags['report-file'] || session.environment[reportVariable]

@@ -20,7 +20,8 @@ export function describeLostSource(status: ReplicaStatus): string | undefined {
   if (getRemoteRole(status) !== 'source' || isRemoteReachable(status)) return undefined
   const problem = status.blocked ? 'cannot copy from its source' : 'has lost its source'
   const cause = status.error || 'its leader has had no contact yet'
-  const copied = status.copiedTimeMs > 0 ? `, and its data is complete only up to ${formatTime(status.copiedTimeMs)}` : ''
+  const copied =
+    status.copiedTimeMs > 0 ? `, and its data is complete only up to ${formatTime(status.copiedTimeMs)}` : ''
   return `this standby ${problem} (${cause})${copied}`
 }
 

@@ -44,7 +44,10 @@ export async function openMemberSource(session: Session, options: TransferOption
   await session.clientOptions()
   const endpoints = await session.endpoints()
   const member = await chooseMember(session, signal).catch((cause: unknown) => {
-    throw new StepFailure(`save ${name}`, explainFailure(cause, { endpoint: endpoints.join(), doubt: undefined }, outcome))
+    throw new StepFailure(
+      `save ${name}`,
+      explainFailure(cause, { endpoint: endpoints.join(), doubt: undefined }, outcome),
+    )
   })
   let version = ''
   return {
@@ -70,7 +73,11 @@ export async function openMemberSource(session: Session, options: TransferOption
 }
 
 /** A store discards a write whose chunks fail. */
-async function* explainTransferFailure(chunks: AsyncIterable<Buffer>, member: SnapshotMember, outcome: string): AsyncGenerator<Buffer> {
+async function* explainTransferFailure(
+  chunks: AsyncIterable<Buffer>,
+  member: SnapshotMember,
+  outcome: string,
+): AsyncGenerator<Buffer> {
   try {
     yield* chunks
   } catch (cause) {

@@ -60,7 +60,8 @@ ${archiveHelp}`,
       point,
     )
     const store = await openSnapshotStore(file, flagsFor(file, location), session.environment)
-    if (stream === undefined && (await store.exists(file))) throw badArguments(`${file} exists: remove it, or choose another name`)
+    if (stream === undefined && (await store.exists(file)))
+      throw badArguments(`${file} exists: remove it, or choose another name`)
     const { buildSnapshot } = await import('../../../operations/archive/restore.ts')
     const { readHighestRevision } = await import('../../../operations/archive/branches.ts')
     const highestRevision = await readHighestRevision(root)

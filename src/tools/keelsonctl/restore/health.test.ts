@@ -89,7 +89,10 @@ test('doctor warns of a failure, but not of a missing permission', () => {
 
 test('doctor warns that a restore would refuse, and names the command that settles it', () => {
   const terminated = { exitCode: 0, message: '{"notContinued":1,"doubt":"firstBackup"}' }
-  const { doubt } = findReportedProblems([pod('backup', 'Succeeded', { state: { terminated } }), pod('backup', 'Running', {})])
+  const { doubt } = findReportedProblems([
+    pod('backup', 'Succeeded', { state: { terminated } }),
+    pod('backup', 'Running', {}),
+  ])
   const findings = toFindings({ snapshots: { state: 'ok', doubt }, archive: { state: 'ok', doubt: 'overlap' } }, nowMs)
   const warnings = findings
     .filter(({ severity }) => severity === 'warning')
@@ -99,7 +102,9 @@ test('doctor warns that a restore would refuse, and names the command that settl
 
 test('doctor warns that the latest backup had to make room on its volume', () => {
   const findWarnings = (message: string): string => {
-    const reported = findReportedProblems([pod('backup', 'Succeeded', { state: { terminated: { exitCode: 0, message } } })])
+    const reported = findReportedProblems([
+      pod('backup', 'Succeeded', { state: { terminated: { exitCode: 0, message } } }),
+    ])
     const findings = toFindings({ snapshots: { state: 'ok', ...reported }, archive: { state: 'disabled' } }, nowMs)
     return findings.flatMap(({ severity, finding }) => (severity === 'warning' ? finding : [])).join()
   }
