@@ -5213,7 +5213,7 @@ export interface EditResponse {
   readonly digest: string
   /** The first key of a batched edit's next batch. Empty in the last batch. */
   readonly next: string
-  /** Set by the preview of a revert: the growth by this batch and the earlier ones. Releases up to 0.7 leave it out. */
+  /** Set by the preview of a revert: the growth by this batch and the earlier ones. */
   readonly growth: EditGrowth | undefined
   /**
    * Set by the preview of a revert's last batch, if the revert's writes could make `--compact-to-fit` remove the revision
@@ -5222,12 +5222,9 @@ export interface EditResponse {
   readonly hazard: string
   /** Set by a proxy that has removed its namespace from the keys. A snapshot has them with the namespace. */
   readonly isNamespaced: boolean
-  /** Set by such a proxy: a hash that tells its namespace from others. Release 0.8 leaves it out. */
+  /** Set by such a proxy: a hash that tells its namespace from others. */
   readonly namespaceHash: string
-  /**
-   * True if the member knows `include_leased`. A member of release 0.8 changes leased keys too, and a proxy of 0.8 with a
-   * namespace drops both fields.
-   */
+  /** Always true. Without it, `keelsonctl` plans a revert itself. */
   readonly knowsIncludeLeased: boolean
   /** True if the member skips released locks. A member of release 0.9 recreates them. */
   readonly knowsReleasedLocks: boolean

@@ -148,7 +148,7 @@ export interface RaftMessage {
   readonly votes: readonly FastVote[]
   /** In a granted `VOTE_RESP`: the proposals that the voter has accepted beyond the candidate's log. */
   readonly slots: readonly Slot[]
-  /** In `FAST_OFFER` and `HEARTBEAT_RESP`: how far the sender's log is durable. Release 0.8 ignores this field and the next. */
+  /** In `FAST_OFFER` and `HEARTBEAT_RESP`: how far the sender's log is durable. */
   readonly stored: number
   /** In `APP`: the members that are sent a copy of the acknowledgement. */
   readonly listeners: readonly bigint[]

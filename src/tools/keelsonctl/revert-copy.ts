@@ -120,8 +120,7 @@ export class RevertCopies {
     // Unlike the preview of the revert, that of an empty import works after a compaction.
     const edit = { case: 'import', value: {} } as const
     const { isNamespaced, namespaceHash } = await callExplorer(session, ExplorerService.methods.preview, { edit })
-    // A proxy of release 0.8 sends no hash.
-    const namespace = isNamespaced ? namespaceHash || (await session.endpoints()).toSorted() : ''
+    const namespace = isNamespaced ? namespaceHash : ''
     const scope = JSON.stringify([position.clusterId, position.origin?.id, namespace, key, prefix])
     return { stem: `revert-${revision}-${createHash('sha256').update(scope).digest('hex').slice(0, 32)}-`, position }
   }

@@ -73,7 +73,7 @@ class HistoryRevert {
       if (this.#copy === undefined || !hasReason(error, 'Compacted')) throw error
       return undefined
     })
-    const isAtomic = first?.next === '' && (await this.#followsLeaseRule(first)) && !(await this.#revivesLock(first))
+    const isAtomic = first?.next === '' && first.knowsIncludeLeased && !(await this.#revivesLock(first))
     const result = (isAtomic ? await this.#revertAtomically(first) : undefined) ?? (await this.#revertInParts(first))
     if (!this.#flags['dry-run']) await this.#removeCopy(result)
     return result
@@ -84,7 +84,7 @@ class HistoryRevert {
     const session = this.#session
     if (!this.#flags['dry-run']) checkPreview(session, this.#request.key, preview, this.#flags)
     // The transaction may wait for a compaction of the revision, and fail afterwards.
-    if (this.#copy === undefined && findHazard(preview) !== undefined) await this.#protectOldValues(preview)
+    if (this.#copy === undefined && preview.hazard !== '') await this.#protectOldValues(preview)
     if (this.#flags['dry-run']) return preview
     const request = { edit: { case: 'revert', value: this.#request }, digest: preview.digest } as const
     try {
@@ -172,13 +172,13 @@ class HistoryRevert {
       if (last.next === '') break
       last = await this.#preview({ from: last.next, earlierGrowth: last.growth })
     }
-    const hazard = findHazard(last)
     const endangered = {
       ...{ key: this.#argument, isPrefix: this.#request.prefix, revision: this.#request.revision, largestBytes },
       ...{ dropsEndedLeases: this.#flags['drop-ended-leases'], includesLeased: this.#flags['include-leased'] },
       ...{ currentRevision: last.header?.revision ?? 0, isNamespaced: last.isNamespaced },
     }
-    return hazard && describeRevertHazard(endangered, hazard, this.#session.connectionFlags())
+    if (last.hazard === '') return undefined
+    return describeRevertHazard(endangered, last.hazard, this.#session.connectionFlags())
   }
 
   /** Called once every change is written. A skipped key's old value is not written, so the copy may be the last one of that. */
@@ -191,27 +191,7 @@ class HistoryRevert {
     )
   }
 
-  /**
-   * False if a member or a proxy of release 0.8 has planned a held key, because it does not know that rule. A key that gets a
-   * lease after this check no longer matches the preview's digest.
-   */
-  async #followsLeaseRule({ knowsIncludeLeased, changes }: EditResponse): Promise<boolean> {
-    const suspects = changes.filter(({ action }) =>
-      this.#flags['include-leased'] ? action === ChangeAction.SKIP : action !== ChangeAction.CREATE,
-    )
-    if (knowsIncludeLeased || suspects.length === 0) return true
-    const keys = new Set(suspects.map(({ key }) => key))
-    const client = await this.#session.client()
-    for await (const page of streamKeys(client, selectRange(this.#request.key, this.#flags.exact))) {
-      for (const now of page.filter(({ key, lease }) => lease !== 0n && keys.has(key))) {
-        const { kvs } = await client.call(KvService.methods.range, { key: now.key, revision: this.#request.revision })
-        if (isHeld(now, kvs[0])) return false
-      }
-    }
-    return true
-  }
-
-  /** True if a member of release 0.9 or earlier has planned to recreate a released lock, because it does not know that rule. */
+  /** True if a member of release 0.9 has planned to recreate a released lock, because it does not know that rule. */
   async #revivesLock({ knowsReleasedLocks, changes }: EditResponse): Promise<boolean> {
     const created = new Set(changes.filter(({ action }) => action === ChangeAction.CREATE).map(({ key }) => key))
     if (knowsReleasedLocks || this.#flags['include-leased'] || created.size === 0) return false
@@ -239,11 +219,4 @@ class HistoryRevert {
       (error: unknown) => (hasReason(error, 'Compacted') ? false : undefined),
     )
   }
-}
-
-/** Returns the cause if the preview of the last batch does not rule out a compaction of the revision. */
-function findHazard({ growth, hazard }: EditResponse): string | undefined {
-  return growth === undefined
-    ? "the member's release is too old to tell which revisions would stay"
-    : hazard || undefined
 }

@@ -114,7 +114,7 @@ const passwd = command({
   },
 })
 
-/** On etcd and on release 0.8, the change succeeds for a user who has `--no-password`, and sets nothing. Only a login reveals that. */
+/** On etcd, the change succeeds for a user who has `--no-password`, and sets nothing. Only a login reveals that. */
 async function warnIfPasswordIsUnused(session: Session, name: string, password: string): Promise<void> {
   try {
     await session.call(methods.authenticate, { name, password })

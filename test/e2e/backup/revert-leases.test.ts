@@ -7,13 +7,13 @@ import { Client } from '../../../src/client/index.ts'
 import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
-import { builtRelease, missingRelease } from '../../support/releases.ts'
+import { missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 const full = { skip: fullFormOnly }
-const release = builtRelease('0.8.0')
-const withRelease = { skip: fullFormOnly || (release === undefined && missingRelease('0.8.0')) }
+const release = previousProgram()
+const withRelease = { skip: fullFormOnly || (release === undefined && missingRelease(previousRelease.version)) }
 
 async function list(client: Client, prefix: string): Promise<string> {
   const { kvs } = await client.kv.get(prefix, { prefix: true })
@@ -99,7 +99,7 @@ test('keys with a lease', async (t) => {
 
   for (const [name, program, options] of [
     ['this release', builtProgram, full],
-    ['release 0.8', release, withRelease],
+    ['the previous release', release, withRelease],
   ] as const)
     await t.test(`are skipped by a revert through a proxy of ${name}`, options, async (t) => {
       const words = [
@@ -132,7 +132,7 @@ test('keys with a lease', async (t) => {
   })
 })
 
-test('a revert skips leased keys at a member of release 0.8, which does not know the rule', withRelease, async (t) => {
+test('a revert skips released locks at a member of the previous release, which does not know the rule', withRelease, async (t) => {
   await using server = await KeelsonProcess.start({ dataDir: testDirectory(t), program: release })
   await checkLeaseRule(t, server.endpoint, '/app/')
   await checkReleasedLocks(t, server.endpoint, '/locks/')

@@ -29,7 +29,7 @@ export function onlyCompares({ compare, success, failure }: TxnRequest): boolean
 
 /**
  * Two reads say nothing about the current keys: one at a given revision, and the count of the key `\0`, with which a standby and
- * an archiver ask for the revision. They are the only linearizable reads that those programs send for themselves, also in 0.8.
+ * an archiver ask for the revision. They are the only linearizable reads that those programs send for themselves.
  */
 export function getRangeScope({ key, rangeEnd, revision, countOnly }: RangeRequest): ReadScope {
   return revision > 0 || (countOnly && key === '\0' && rangeEnd === '') ? 'history' : 'keys'

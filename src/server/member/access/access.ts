@@ -248,7 +248,7 @@ export class Access implements AuthPort {
   }
 
   /**
-   * Applying a new password to a user with `noPassword` succeeds and stores nothing, as in etcd. Members of 0.8 must
+   * Applying a new password to a user with `noPassword` succeeds and stores nothing, as in etcd. Members of 0.9 must
    * apply each entry alike, so the command is rejected before it is proposed.
    */
   #checkNewPassword(request: CommandRequest): Reason | undefined {

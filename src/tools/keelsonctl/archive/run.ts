@@ -11,7 +11,7 @@ import { applyEnvironmentFlags } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { archiveHelp, openArchive, parseClusterId, parseFlag } from './flags.ts'
 
-/** The chart sets these flags through variables, and so does the chart of 0.8. */
+/** The chart sets these flags through variables. */
 const variableFlags = {
   'take-over-restored': bool("let a restored cluster use another cluster's archive (or KEELSONCTL_TAKE_OVER_RESTORED)"),
   'wait-for-cluster': duration('how long to retry the first connection (or KEELSONCTL_WAIT_FOR_CLUSTER)', 0),

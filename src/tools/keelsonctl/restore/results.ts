@@ -73,7 +73,7 @@ const origin = object({
   isFoundedEmpty: boolean,
   inheritsIfNew: boolean,
   memberSettings: list(memberSettings),
-  // Releases up to 0.8 leave it out.
+  // For stored data: the origin files of releases up to 0.8 lack it.
   startRevision: (value: unknown, path: string): number => optional(count)(value, path) ?? 0,
   // Only a record without an ID has this mark, and no backup carries such a record.
   awaitsFloor: (): boolean => false,

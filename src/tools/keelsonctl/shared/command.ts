@@ -35,7 +35,7 @@ export interface CommandDefinition<F extends FlagSpecs> {
   readonly errorExitCode?: number
   /** The likely cause of a timeout, if that is not a lost quorum. */
   readonly timeoutCause?: string
-  /** etcdctl and release 0.8 print text in every format, so a script that sets `ETCDCTL_WRITE_OUT=json` may read that text. */
+  /** etcdctl prints text in every format, so a script that sets `ETCDCTL_WRITE_OUT=json` may read that text. */
   readonly ignoresEtcdctlJson?: boolean
   run(invocation: Invocation<F>): Promise<void>
 }

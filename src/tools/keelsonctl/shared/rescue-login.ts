@@ -10,7 +10,7 @@ const timeoutMsMin = 10_000
 
 /**
  * Returns a token for that member. Returns undefined if the command has no login, or if the member does not
- * complete this one either: etcd and release 0.8 treat the request as an ordinary login.
+ * complete this one either: etcd treats the request as an ordinary login.
  * @throws RequestError if the member rejects the password, or the user lacks the root role
  */
 export async function logInForRescue(
