@@ -16,7 +16,7 @@ COPY tsconfig.json tsconfig.build.json ./
 COPY src src
 COPY scripts scripts
 RUN npm run build \
- && node scripts/inline-packages.mjs \
+ && node scripts/inline-packages.ts \
  && rm dist/native/*.node
 
 FROM node:${NODE}-trixie AS rocksdb
@@ -33,7 +33,7 @@ WORKDIR /opt/keelson
 COPY package.json package-lock.json .npmrc ./
 COPY deploy/rocksdb deploy/rocksdb
 RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund
-COPY deploy/train-code-caches.mjs deploy/
+COPY deploy/train-code-caches.ts deploy/
 COPY --from=build /opt/keelson/dist dist
 COPY --from=rocksdb /opt/keelson/system dist/native/system
 RUN node dist/cli/keelson.js --version \
@@ -53,7 +53,7 @@ COPY --from=packages /opt/keelson /opt/keelson
 RUN node /opt/keelson/dist/cli/keelson.js --version \
  && node /opt/keelson/deploy/rocksdb/prepare.mjs
 # A code cache fits only the Node.js that made it, so this step runs in the final stage, under emulation if necessary.
-RUN node /opt/keelson/deploy/train-code-caches.mjs \
+RUN node /opt/keelson/deploy/train-code-caches.ts \
  && chmod 0644 /opt/keelson/dist/programs/*.cache
 COPY LICENSE NOTICE deploy/launch /opt/keelson/
 COPY deploy/etcdutl /usr/local/bin/

@@ -7,7 +7,7 @@ import { testDirectory } from '../test/support/temporary-directory.ts'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 function node(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
-  return spawnSync(process.execPath, ['--import', 'tsx', ...args], { cwd: root, encoding: 'utf8', env })
+  return spawnSync(process.execPath, [...args], { cwd: root, encoding: 'utf8', env })
 }
 
 test('an unknown subcommand is rejected with the list of subcommands', () => {

@@ -18,8 +18,8 @@ const groups: Readonly<Record<string, Group>> = {
   cluster: {
     byDefault: 'local',
     commands: {
-      local: ['scripts/cluster.mjs', 'three members on loopback'],
-      regions: ['scripts/regions.mjs', 'three regions of three members, 40 ms apart'],
+      local: ['scripts/cluster.ts', 'three members on loopback'],
+      regions: ['scripts/regions.ts', 'three regions of three members, 40 ms apart'],
     },
   },
   generate: {

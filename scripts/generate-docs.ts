@@ -6,7 +6,7 @@ import { program } from '../src/tools/keelsonctl/program.ts'
 import { referencePage } from '../src/tools/keelsonctl/shared/reference-page.ts'
 import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
-import { dashboardPath, dashboardText } from './grafana/write-dashboard.mjs'
+import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
 import { programsPage } from './programs-page.ts'
 
 const reference = new URL('../docs/reference/', import.meta.url)

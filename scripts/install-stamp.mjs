@@ -1,3 +1,4 @@
+// @ts-check
 /** Records which package-lock.json was installed into node_modules. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,6 +11,7 @@ function lockDigest() {
     .digest('hex')
 }
 
+/** @returns {boolean} */
 export function isLockInstalled() {
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === lockDigest()
 }

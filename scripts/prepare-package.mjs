@@ -1,3 +1,4 @@
+// @ts-check
 /** npm's `prepare` script. It runs for `npm ci`, `npm install` and `npm pack` in a clone, and for an install from a git URL. */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync } from 'node:fs'
@@ -7,6 +8,7 @@ import { scratchProject } from '../deploy/rocksdb/scratch-project.mjs'
 import { markLockInstalled } from './install-stamp.mjs'
 
 const root = realpathSync(fileURLToPath(new URL('..', import.meta.url)))
+/** @type {typeof import('./manifest.ts').manifest} */
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /**
@@ -46,7 +48,14 @@ function recordInstallation() {
   if (command === 'ci' && !omitted && !isDryRun && hasDevDependencies) markLockInstalled()
 }
 
-execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-changed'], { stdio: ['ignore', 2, 2] })
+// npm runs this script on any Node.js, and one that cannot run the build would only report an unknown file extension.
+if (!process.features.typescript) {
+  console.error(
+    `keelson needs Node.js 26 with TypeScript support; this is ${process.version}. Install it and try again.`,
+  )
+  process.exit(1)
+}
+execFileSync(process.execPath, [join(root, 'scripts/build.ts'), '--if-changed'], { stdio: ['ignore', 2, 2] })
 installBundledDependencies()
 restoreGlobalDestination()
 recordInstallation()

@@ -1,3 +1,4 @@
+// @ts-check
 /**
  * Prepares a clone: installs what package-lock.json names, provides RocksDB's native module, and with `--build` compiles `src/` to
  * `dist/`. Steps that are already done are skipped, so `npm start` and `npm test` call it every time.
@@ -16,6 +17,11 @@ if (Number.parseInt(process.versions.node, 10) < 26) {
 const { requireSupportedNode } = await import('../src/platform/process/require-node.ts')
 requireSupportedNode('keelson')
 
+/**
+ * Runs a command in the repository, and exits if it fails.
+ * @param {string} command
+ * @param {readonly string[]} args
+ */
 function run(command, args) {
   const { status, error } = spawnSync(command, args, {
     cwd: root,
@@ -37,7 +43,7 @@ if (!isLockInstalled()) {
 const { copyPrebuiltModules, needsCompiling, toolchainProblem } = await import('../deploy/rocksdb/native-modules.mjs')
 copyPrebuiltModules(root)
 if (process.argv.includes('--build')) {
-  run(process.execPath, [join(root, 'scripts', 'build.mjs'), '--if-changed'])
+  run(process.execPath, [join(root, 'scripts', 'build.ts'), '--if-changed'])
 }
 if (needsCompiling()) {
   const problem = toolchainProblem()

@@ -6,6 +6,9 @@ import { join } from 'node:path'
 /**
  * Installs packages (`name@version`) into a temporary project without running their install scripts, and returns its directory.
  * The directory is removed when this process exits.
+ * @param {readonly string[]} specs
+ * @param {object} [manifest]
+ * @returns {string}
  */
 export function scratchProject(specs, manifest = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'keelson-build-'))

@@ -195,7 +195,7 @@ function packPackages({ source, staged, tell }: Build): void {
   tell('building the npm packages')
   run(source, 'npm', 'run', 'build')
   run(source, 'npm', 'pack', `--pack-destination=${staged}`)
-  run(source, process.execPath, 'scripts/release/pack-client.mjs', staged)
+  run(source, process.execPath, 'scripts/release/pack-client.ts', staged)
 }
 
 function writePublisher(build: Build): void {

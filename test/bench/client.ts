@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger, median, ratio, Table } from './figures.ts'
 import { startEtcd, startKeelson } from './subjects.ts'
 
-// Measure the built client, because tsx adds work to every closure that the sources create.
+// Measure the built client, because that is the code that users run.
 const built = new URL('../../dist/client/index.js', import.meta.url)
 const { Client }: typeof import('../../src/client/index.ts') = await import(built.href)
 

@@ -1,7 +1,7 @@
 /**
  * Benchmarks the storage engine: filling it through `WriteBehind`, scanning it as at startup, and random reads.
  *
- *   npx tsx test/bench/storage.ts [--rows 1000000] [--value-bytes 300] [--write-buffer-mib 16] [--cache-mib 32]
+ *   node test/bench/storage.ts [--rows 1000000] [--value-bytes 300] [--write-buffer-mib 16] [--cache-mib 32]
  *     [--block-kib 8] [--engine rocksdb] [--pending-mib 64]
  *
  * Two processes each print one line of JSON. The first fills the engine. The second reopens it, as a restarted member

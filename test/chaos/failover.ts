@@ -1,5 +1,5 @@
 /**
- * Measures the latency of a write issued just as the leader is killed: `npx tsx test/chaos/failover.ts [--rounds 20]
+ * Measures the latency of a write issued just as the leader is killed: `node test/chaos/failover.ts [--rounds 20]
  * [--heartbeat-interval 50 --election-timeout 500]`. In a three-member cluster, a follower's client writes as soon as
  * the leader is dead and retries on failure.
  */

@@ -24,7 +24,7 @@ const longTimeoutArgs = ['--unsafe-no-fsync', '--heartbeat-interval=500', '--ele
 const clients = [
   { name: 'clientv3 (Go)', program: goLoad, args: [] },
   { name: 'gRPC\u2019s C core, by etcd3 (Python)', program: python, args: [pythonLoad] },
-  { name: 'grpc-js (Node)', program: process.execPath, args: ['--import', 'tsx', nodeLoad] },
+  { name: 'grpc-js (Node)', program: process.execPath, args: [nodeLoad] },
   { name: 'etcd-client on tonic (Rust)', program: rustLoad, args: [] },
 ]
 

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { dashboardPath, dashboardText } from '../../scripts/grafana/write-dashboard.mjs'
+import { dashboardPath, dashboardText } from '../../scripts/grafana/write-dashboard.ts'
 import { archiveMetricTable } from '../../src/platform/telemetry/archive-table.ts'
 import { controllerMetricTable } from '../../src/platform/telemetry/controller-table.ts'
 import { createMetricSet } from '../../src/platform/telemetry/metrics.ts'

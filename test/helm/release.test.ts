@@ -19,7 +19,7 @@ const files = {
   builder: `#!/bin/sh -e\ntest -e arm64.node\nif [ "$1" = save ]; then echo "$3" > "\${2#--output=}"; fi\n`,
   'deploy/rocksdb/cross-compile.mjs': `import { writeFileSync } from 'node:fs'\nwriteFileSync('arm64.node', 'module')`,
   source: 'as tagged',
-  'scripts/release/pack-client.mjs': `import { cpSync } from 'node:fs'\ncpSync('built', process.argv[2] + '/keelson-client-1.2.3.tgz')`,
+  'scripts/release/pack-client.ts': `import { cpSync } from 'node:fs'\ncpSync('built', process.argv[2] + '/keelson-client-1.2.3.tgz')`,
 }
 
 function tagged(t: TestContext): ReleaseOptions {

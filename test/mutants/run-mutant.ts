@@ -17,7 +17,7 @@ export async function runMutant({ patch, test }: Omit<Mutant, 'name'>): Promise<
   for (const [path, source] of patchedSources([patch])) {
     modules[compiledUrl(path)] = (await compileModule(path, source)).code
   }
-  const hooks = ['--import', './test/mutants/use-patched.mjs']
+  const hooks = ['--import', './test/mutants/use-patched.ts']
   const child = spawn(process.execPath, [...hooks, '--test-reporter=tap', compiledPath(test)], {
     cwd: root,
     env: { ...process.env, KEELSON_VERIFY: '1', TEST_FULL_FORM: '1', PATCHED_MODULES: JSON.stringify(modules) },

@@ -15,8 +15,11 @@ export async function copyAsInImage(tree: string, copy: string): Promise<string>
   for (const name of ['dist', 'deploy', 'package.json'])
     await cp(join(tree, name), join(copy, name), { recursive: true })
   await symlink(join(tree, 'node_modules'), join(copy, 'node_modules'))
-  const steps = [join(tree, 'scripts/inline-packages.mjs'), join(copy, 'deploy/train-code-caches.mjs')]
-  // Releases before 0.8 have neither step.
+  const steps = [join(tree, 'scripts/inline-packages'), join(copy, 'deploy/train-code-caches')].flatMap((step) => [
+    `${step}.ts`,
+    `${step}.mjs`,
+  ])
+  // Releases before 0.8 have neither step, and 0.8 and 0.9 have them in JavaScript.
   for (const step of steps.filter(existsSync)) await commandOutput(process.execPath, [step], { cwd: copy })
   return join(copy, 'dist/cli/keelson.js')
 }

@@ -32,7 +32,7 @@ export interface LoadedProgram<Exports> {
   readonly saveCodeCache: SaveCodeCache
 }
 
-/** The value of a script, as `scripts/bundle-programs.mjs` writes it. The function returns the exports of the script's entry point. */
+/** The value of a script, as `scripts/bundle-programs.ts` writes it. The function returns the exports of the script's entry point. */
 type ScriptFunction = (require: NodeJS.Require, path: string, load: LoadScript, sharedModules?: object) => unknown
 type LoadScript = (name: string, sharedModules?: object) => unknown
 

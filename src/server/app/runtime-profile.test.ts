@@ -10,7 +10,7 @@ function growthFactor(limitMiB: number, ...nodeFlags: string[]): number {
     import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
     applyProfile(chooseProfile(${limitMiB} * 2 ** 20))
     gc()`
-  const flags = ['--import=tsx', '--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
+  const flags = ['--input-type=module', '--expose-gc', '--trace-gc-verbose', ...nodeFlags]
   const { stdout: trace, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
   assert.doesNotMatch(stderr, /flag/)
   return Number([...trace.matchAll(/HeapController\] factor ([\d.]+)/g)].at(-1)?.[1])
@@ -42,7 +42,7 @@ test('freeing a Buffer discards no code that a member has optimized', () => {
     const before = status(firstByte)
     freeBuffer(bytes)
     console.log(JSON.stringify([bytes.length, status(firstByte) - before]))`
-  const flags = ['--import=tsx', '--input-type=module', '--allow-natives-syntax']
+  const flags = ['--input-type=module', '--allow-natives-syntax']
   const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
   assert.equal(stdout, '[0,0]\n', stderr)
 })

@@ -61,11 +61,10 @@ for (const { flags, rows } of groups) {
     await using scratch = await temporaryDirectory()
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      ['--import', 'tsx', 'scripts/commands.ts', 'bench', 'go-client', '--no-etcd', '--pairs=1', ...flags],
+      ['scripts/commands.ts', 'bench', 'go-client', '--no-etcd', '--pairs=1', ...flags],
       { cwd: root, env: { ...process.env, TMPDIR: scratch.path, NODE_DISABLE_COMPILE_CACHE: '1' } },
     )
     for (const row of rows) assert.match(stdout, new RegExp(`^${row} +[\\d,.]*[1-9]`, 'm'))
-    // tsx keeps its cache in the same directory.
     const leftovers = (await readdir(scratch.path)).filter((name) => name.startsWith('keelson-'))
     assert.deepEqual(leftovers, [])
   })

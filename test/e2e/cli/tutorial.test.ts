@@ -15,7 +15,7 @@ const tutorialPort = /\b[123]?23(?:79|80)\b/g
 const stepEnd = '--- end of step ---'
 
 /** Stands in for the first terminal, and for the client's default endpoint. */
-const startCluster = `node scripts/cluster.mjs > cluster.log &
+const startCluster = `node scripts/cluster.ts > cluster.log &
 until grep -q 'Three members' cluster.log; do kill -0 $!; sleep 0.2; done
 export KEELSONCTL_ENDPOINTS=127.0.0.1:2379
 `
@@ -34,7 +34,7 @@ async function withFreePorts(...texts: string[]): Promise<string[]> {
 test('the commands of the tutorial succeed and print the output that it shows', { timeout: 240_000 }, async (t) => {
   const [page = '', cluster = '', start = ''] = await withFreePorts(
     read('docs/tutorial.md'),
-    read('scripts/cluster.mjs'),
+    read('scripts/cluster.ts'),
     startCluster,
   )
   const steps = [...page.matchAll(/^```sh\n([^`]+)```\n(?:[^`]+```text\n([^`]+)```)?/gm)]
@@ -48,8 +48,8 @@ test('the commands of the tutorial succeed and print the output that it shows', 
   // The parts of a clone that the tutorial uses.
   await using directory = await temporaryDirectory()
   mkdirSync(join(directory.path, 'scripts'))
-  writeFileSync(join(directory.path, 'scripts/cluster.mjs'), cluster)
-  for (const path of ['dist', 'scripts/run-members.mjs']) symlinkSync(join(root, path), join(directory.path, path))
+  writeFileSync(join(directory.path, 'scripts/cluster.ts'), cluster)
+  for (const path of ['dist', 'scripts/run-members.ts']) symlinkSync(join(root, path), join(directory.path, path))
 
   // The shell leads its own process group, so that its background members can be killed after a failure.
   const shell = spawn(

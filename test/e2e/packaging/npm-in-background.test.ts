@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 
-const module = new URL('../../../scripts/end-with-npm.mjs', import.meta.url).href
+const module = new URL('../../../scripts/end-with-npm.ts', import.meta.url).href
 
 /** Runs the check for npm after this process's grandparent has changed. */
 const script = `

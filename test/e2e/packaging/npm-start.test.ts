@@ -11,7 +11,7 @@ import { promisify } from 'node:util'
 import { freePorts } from '../../support/free-port.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
-const script = fileURLToPath(new URL('../../../scripts/start.mjs', import.meta.url))
+const script = fileURLToPath(new URL('../../../scripts/start.ts', import.meta.url))
 
 /** Number of rows that the lines take on an 80-column terminal. */
 const rowsOf = (lines: readonly string[]): number =>
@@ -67,7 +67,7 @@ test("npm start's first screen ends with working commands, and the member exits 
 async function firstScreenOfCluster(cwd: string, flags: readonly string[]): Promise<string> {
   const ports = await freePorts(6)
   const members = [0, 1, 2].map((i) => ({ name: `m${i + 1}`, client: ports[i], peer: ports[i + 3], flags }))
-  const source = `import { runMembers } from '${new URL('../../../scripts/run-members.mjs', import.meta.url)}'
+  const source = `import { runMembers } from '${new URL('../../../scripts/run-members.ts', import.meta.url)}'
 await runMembers('cluster', ${JSON.stringify(members)}, 'THE HINT', 3_600_000)`
   const child = spawn(process.execPath, ['--input-type=module', '--eval', source], {
     cwd,

@@ -29,7 +29,7 @@ export async function main(): Promise<number> {
 test('the client package installs into an empty project', async (t) => {
   const machine = await machineWithoutCompiler(t)
   const { home, run } = machine
-  const packed = (await run(projectRoot, 'node', 'scripts/release/pack-client.mjs', home)).trim()
+  const packed = (await run(projectRoot, 'node', 'scripts/release/pack-client.ts', home)).trim()
   const project = await emptyProject(machine)
   await run(project, 'npm', 'install', packed)
 

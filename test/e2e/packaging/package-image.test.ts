@@ -52,6 +52,6 @@ test('the build stages produce working programs, whose only RocksDB is that of t
   const dist = join(machine.home, 'packages/dist')
   const modules = (await readdir(join(dist, 'native'), { recursive: true })).filter((name) => name.endsWith('.node'))
   assert.deepEqual(modules, ['system/linux-x64.node'])
-  await machine.run(machine.home, 'node', 'packages/deploy/train-code-caches.mjs')
+  await machine.run(machine.home, 'node', 'packages/deploy/train-code-caches.ts')
   await assertProgramsWork(machine, join(dist, 'cli'), '.js')
 })

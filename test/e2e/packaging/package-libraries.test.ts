@@ -47,7 +47,7 @@ test('the libraries of the keelson package', async (t) => {
   await run(clone, 'npm', 'pkg', 'delete', 'scripts.prepare', 'bundleDependencies')
   await cp(join(projectRoot, 'dist'), join(clone, 'dist'), { recursive: true })
   const packed = join(home, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', home)).trim())
-  const packedClient = (await run(projectRoot, 'node', 'scripts/release/pack-client.mjs', home)).trim()
+  const packedClient = (await run(projectRoot, 'node', 'scripts/release/pack-client.ts', home)).trim()
   const project = await emptyProject(machine)
   await run(project, 'npm', 'install', '--ignore-scripts', packed, packedClient, jest)
 

@@ -148,7 +148,7 @@ describe('the image', () => {
   for (const [name, [message, cause]] of Object.entries(faults)) {
     test(`the training fails if ${name}`, async (t) => {
       cause(t)
-      const { status, stderr } = await runCommand(process.execPath, [join(copy, 'deploy/train-code-caches.mjs')])
+      const { status, stderr } = await runCommand(process.execPath, [join(copy, 'deploy/train-code-caches.ts')])
       assert.equal(status, 1)
       assert.match(stderr, message)
     })

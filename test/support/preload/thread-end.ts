@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { temporaryDirectory } from '../temporary-directory.ts'
 
-const preload = fileURLToPath(new URL('./thread-end.cjs', import.meta.url))
+const preload = fileURLToPath(new URL('./record-thread-end.ts', import.meta.url))
 
 /** `run` must start one thread and await its exit. Node.js emits `beforeExit` right after the wait that can deadlock. */
 export async function assertThreadExitsExplicitly(run: () => Promise<unknown>): Promise<void> {

@@ -16,7 +16,7 @@ test('the address that timed out most recently is dialed last', () => {
 test("every connection of Keelson's programs waits for a slow handshake, including those of libraries", () => {
   const defaults = new URL('../../process/process-defaults.ts', import.meta.url)
   const script = `await import('${defaults}'); console.log(net.getDefaultAutoSelectFamilyAttemptTimeout())`
-  const args = ['--import', 'tsx', '--input-type=module', '--eval', `import net from 'node:net'; ${script}`]
+  const args = ['--input-type=module', '--eval', `import net from 'node:net'; ${script}`]
   assert.equal(
     Number(execFileSync(process.execPath, args, { encoding: 'utf8', env: { NO_COLOR: '1' } })),
     addressAttemptMs,

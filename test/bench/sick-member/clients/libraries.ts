@@ -17,7 +17,7 @@ export interface Library {
 }
 
 export const connections: readonly Connection[] = ['one', 'all', 'service']
-const node = (file: string): string[] => [process.execPath, '--import', 'tsx', driverFile(file)]
+const node = (file: string): string[] => [process.execPath, driverFile(file)]
 const python = [join(pythonDirectory, 'bin', 'python'), driverFile('python_driver.py')]
 
 export const libraries: readonly Library[] = [

@@ -12,15 +12,15 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { copyPrebuiltModules } from '../deploy/rocksdb/native-modules.mjs'
 import { scratchProject } from '../deploy/rocksdb/scratch-project.mjs'
-import { bundlePage, pagePackages } from './bundle-page.mjs'
-import { bundlePrograms } from './bundle-programs.mjs'
-import { writeCommonJsEntries } from './commonjs-entries.mjs'
+import { bundlePage, pagePackages } from './bundle-page.ts'
+import { bundlePrograms } from './bundle-programs.ts'
+import { writeCommonJsEntries } from './commonjs-entries.ts'
+import { manifest } from './manifest.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const tools = ['typescript', 'rocksdb', ...pagePackages]
 
-function run(what, cwd, command, args) {
+function run(what: string, cwd: string, command: string, args: readonly string[]): void {
   console.error(`keelson: ${what} (${[command, ...args].join(' ')})`)
   const { status, error } = spawnSync(command, args, {
     cwd,
@@ -31,9 +31,9 @@ function run(what, cwd, command, args) {
   if (status !== 0) process.exit(status ?? 1)
 }
 
-function digestOfSources() {
+function digestOfSources(): string {
   const sources = createHash('sha256').update(readFileSync(join(root, 'package-lock.json')))
-  const walk = (folder) => {
+  const walk = (folder: string): void => {
     for (const entry of readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = join(folder, entry.name)
       if (entry.isDirectory()) walk(path)
@@ -45,7 +45,7 @@ function digestOfSources() {
 }
 
 /** A temporary copy of the sources with the build tools. It is compiled without type checks, so it needs no other packages. */
-function copyWithCompiler() {
+function copyWithCompiler(): string {
   const specs = Object.entries({ ...manifest.dependencies, ...manifest.devDependencies })
     .filter(([name]) => tools.includes(name) || name.startsWith('@types/'))
     .map(([name, version]) => `${name}@${version}`)
@@ -58,7 +58,7 @@ function copyWithCompiler() {
 }
 
 /** Removes the output of source files that have been moved or deleted, which would otherwise end up in the package. */
-function dropOrphans(folder = '') {
+function dropOrphans(folder = ''): void {
   const outputs = join(root, 'dist', folder)
   for (const entry of existsSync(outputs) ? readdirSync(outputs, { withFileTypes: true }) : []) {
     if (folder === '' && entry.name === 'native') continue

@@ -12,14 +12,15 @@ import {
   perMember,
   recentInfo,
   target,
-} from './queries.mjs'
+} from './queries.ts'
+import type { Row } from './types.ts'
 
 export const gray = '#6b7280'
 
 /** `value` for each cluster that has a series in `expr`. */
-const when = (expr, value) => `${value} * group by (${cluster}) (${expr})`
+const when = (expr: string, value: number) => `${value} * group by (${cluster}) (${expr})`
 /** For each cluster, the first of the expressions that has a value. */
-const firstOf = (...exprs) => exprs.join(' or ')
+const firstOf = (...exprs: string[]) => exprs.join(' or ')
 
 const responding = 'etcd_server_has_leader{$clusters}'
 /** The conditions in which a member serves no client, or does not count towards a quorum. */
@@ -31,7 +32,7 @@ const working = [
   `keelson_member_condition_info{$clusters,condition=~"${failing}"} == 1`,
   'keelson_state_damaged_count{$clusters} > etcd_server_is_leader{$clusters}',
 ].join(' unless on (job, instance) ')
-const alarm = (type) => `etcd_debugging_server_alarms{$clusters,alarm_type="${type}"} == 1`
+const alarm = (type: string) => `etcd_debugging_server_alarms{$clusters,alarm_type="${type}"} == 1`
 
 const serving = firstOf(
   when(alarm('CORRUPT'), 2),
@@ -51,7 +52,7 @@ const margin = firstOf(
   when(responding, -1),
 )
 
-const backup = (name) => ofComponent(`keelson_controller_backup_${name}{$controllers}`)
+const backup = (name: string) => ofComponent(`keelson_controller_backup_${name}{$controllers}`)
 const lastBackup = backup('last_success_timestamp_seconds')
 const backupAge = `time() - (${lastBackup} > 0)`
 const overdue = `time() - (${lastBackup} > 0 or ${backup('enabled_timestamp_seconds')}) > 2 * ${backup('interval_seconds')}`
@@ -68,12 +69,12 @@ const firing = 'ALERTS{$components,alertstate="firing",alertname=~"Keelson.*|etc
 /** Exists only if Prometheus evaluates the rule file for a cluster. */
 const rulesAreLoaded = 'instance:keelson_event_loop_active:ratio_rate5m{$clusters}'
 
-const verdict = { type: 'stat', w: 4, h: 4, isFilled: true }
-const figure = { type: 'stat', w: 4, h: 3 }
+const verdict = { type: 'stat', w: 4, h: 4, isFilled: true } as const
+const figure = { type: 'stat', w: 4, h: 3 } as const
 const fullness = { ...verdict, unit: 'percentunit', decimals: 0, steps: { green: 0, orange: 0.8, red: 0.95 } }
 const daySeconds = 86_400
 
-export const overview = {
+export const overview: Row = {
   title: 'Overview',
   panels: [
     {
@@ -176,7 +177,7 @@ const lifetime = `${notAfter} - keelson_tls_certificate_not_before_seconds{$clus
 /** A short-lived certificate is always within a week of its expiry, and is renewed with a third of its lifetime left. */
 const expiresSoon = `min by (${cluster}) (${validFor} < ${7 * daySeconds} unless ${validFor} > (${lifetime}) / 6)`
 
-export const membersAndRoles = {
+export const membersAndRoles: Row = {
   title: 'Members and roles',
   panels: [
     {
@@ -267,9 +268,9 @@ export const membersAndRoles = {
 }
 
 /** Grafana evaluates the marks once a minute, so each compares the present with the time before that minute. */
-const before = (selector) => `max_over_time(${selector}[1h] offset 1m)`
+const before = (selector: string) => `max_over_time(${selector}[1h] offset 1m)`
 /** Compares series that outlast a pod's address, because their other labels are dropped. */
-const hasRisen = (selector, by) => `max by (${by}) (${selector}) > max by (${by}) (${before(selector)})`
+const hasRisen = (selector: string, by: string) => `max by (${by}) (${selector}) > max by (${by}) (${before(selector)})`
 const podRestart = hasRisen('process_start_time_seconds{$members,pod!=""}', `${cluster}, pod`)
 const otherRestart = hasRisen('process_start_time_seconds{$members,pod=""}', target)
 const leaderChanges = 'etcd_server_leader_changes_seen_total{$members}'

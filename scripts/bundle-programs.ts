@@ -10,12 +10,35 @@
  * An installation from npm may have no cache, and V8 then parses a whole script. There, everything that `keelsonctl` imports only
  * dynamically is a subprogram too, which the common commands never load.
  */
+import assert from 'node:assert/strict'
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, relative, resolve, sep } from 'node:path'
-import { licensesOf } from './bundled-licenses.mjs'
+import type * as Esbuild from 'esbuild'
+import { licensesOf } from './bundled-licenses.ts'
 
-const programs = [
+interface Script {
+  readonly name: string
+  /** Relative to `dist`. */
+  readonly entry: string
+}
+
+interface Program extends Script {
+  readonly subprograms: readonly { readonly name: string; readonly entries: readonly string[] }[]
+  /** The name of the subprogram for everything that the program imports only dynamically. */
+  readonly lazyPart?: string
+}
+
+interface BundleContext {
+  readonly dist: string
+  readonly build: (options: Esbuild.BuildOptions) => Promise<Esbuild.Metafile>
+  readonly inlinesPackages: boolean
+}
+
+/** The source text to use for a module, by its path relative to `dist`. */
+type Replacements = ReadonlyMap<string, string>
+
+const programs: readonly Program[] = [
   {
     name: 'keelson',
     entry: 'cli/run-keelson.js',
@@ -26,7 +49,7 @@ const programs = [
   },
   { name: 'keelsonctl', entry: 'cli/run-keelsonctl.js', subprograms: [], lazyPart: 'keelsonctl-more' },
 ]
-const threads = [
+const threads: readonly Script[] = [
   { name: 'bulk-thread', entry: 'server/member/bulk/thread.js' },
   { name: 'import-thread', entry: 'tools/keelsonctl/import-thread.js' },
 ]
@@ -35,7 +58,11 @@ const threads = [
  * The packages that every run of a script loads, which the image inlines with their dependencies. The server's script must not inline
  * grpc-js, because the trace exporter needs the same instance.
  */
-const startPackages = { keelson: ['convict'], 'keelson-server': ['prom-client'], keelsonctl: ['@grpc/grpc-js'] }
+const startPackages: Readonly<Record<string, readonly string[]>> = {
+  keelson: ['convict'],
+  'keelson-server': ['prom-client'],
+  keelsonctl: ['@grpc/grpc-js'],
+}
 /** Loading this package takes 15 ms, and the one function that Keelson uses has ten lines, so every script and the client's package inline it. */
 export const alwaysInlined = '@exodus/bytes/encoding-lite.js'
 /** grpc-js loads this large package only for its channelz and ORCA services, which Keelson does not use. */
@@ -51,14 +78,14 @@ const footer = 'return module.exports;\n}));'
  * Loads the modules in `dist`, or their replacements, which need not exist as files. Modules locate worker scripts and files through `import.meta.url`, so each keeps
  * its original URL.
  */
-function loadModules(dist, scriptUrl, replacements = new Map()) {
-  const load = ({ path }) => {
+function loadModules(dist: string, scriptUrl: string, replacements: Replacements = new Map()): Esbuild.Plugin {
+  const load = ({ path }: Esbuild.OnLoadArgs) => {
     if (!path.startsWith(dist + sep)) return undefined
     const name = relative(dist, path).replaceAll(sep, '/')
     const url = `new URL(${JSON.stringify(`../${name}`)}, ${scriptUrl}).href`
     return { contents: replacements.get(name) ?? readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
   }
-  const setup = (build) => {
+  const setup = (build: Esbuild.PluginBuild) => {
     build.onResolve({ filter: /programs\/[\w-]+\.(index|loader)\.js$/ }, ({ path }) => ({ path: resolve(dist, path) }))
     build.onLoad({ filter: /\.m?js$/ }, load)
   }
@@ -66,8 +93,8 @@ function loadModules(dist, scriptUrl, replacements = new Map()) {
 }
 
 /** Inlines the given packages with their dependencies, and leaves all others to Node.js. */
-function inlineOnly(dist, packages) {
-  const classify = ({ path, importer }) => {
+function inlineOnly(dist: string, packages: readonly string[]): Esbuild.Plugin {
+  const classify = ({ path, importer }: Esbuild.OnResolveArgs) => {
     const isInlined = importer.startsWith(dist + sep) ? packages.includes(path) : path !== neverInlined
     return isInlined ? undefined : { external: true }
   }
@@ -75,9 +102,13 @@ function inlineOnly(dist, packages) {
 }
 
 /** @returns the files that the script contains, relative to `dist` */
-async function bundleScript({ dist, build, inlinesPackages }, { name, entry }, replacements) {
+async function bundleScript(
+  { dist, build, inlinesPackages }: BundleContext,
+  { name, entry }: Script,
+  replacements: Replacements,
+): Promise<string[]> {
   const packages = [alwaysInlined, ...((inlinesPackages && startPackages[name]) || [])]
-  const { metafile } = await build({
+  const metafile = await build({
     entryPoints: [`./${entry}`],
     outfile: `programs/${name}.cjs`,
     format: 'cjs',
@@ -91,26 +122,45 @@ async function bundleScript({ dist, build, inlinesPackages }, { name, entry }, r
 }
 
 /** Returns the key `FILE#NAME` of each export of a module. */
-async function listExports({ dist, build }, file) {
+async function listExports({ dist, build }: BundleContext, file: string): Promise<string[]> {
   if (/^export (let|var) /m.test(readFileSync(join(dist, file), 'utf8')))
     throw new Error(`two scripts share ${file}, so it must not export a variable`)
-  const options = { entryPoints: [`./${file}`], bundle: false, format: 'esm', sourcemap: false, write: false }
-  const [{ exports }] = Object.values((await build(options)).metafile.outputs)
-  return exports.map((name) => `${file}#${name}`)
+  const options: Esbuild.BuildOptions = {
+    entryPoints: [`./${file}`],
+    bundle: false,
+    format: 'esm',
+    sourcemap: false,
+    write: false,
+  }
+  const [output] = Object.values((await build(options)).outputs)
+  assert(output !== undefined, `esbuild has no output for ${file}`)
+  return output.exports.map((name) => `${file}#${name}`)
 }
 
 /** Returns a replacement for a module of another script, which calls the `getters` of the exports that are used. */
-function buildStub(keys, getters) {
-  const exportOf = (key) => `export const ${key.split('#')[1]} = /* @__PURE__ */ ${getters}[${JSON.stringify(key)}]()\n`
+function buildStub(keys: readonly string[], getters: string): string {
+  const exportOf = (key: string) =>
+    `export const ${key.split('#')[1]} = /* @__PURE__ */ ${getters}[${JSON.stringify(key)}]()\n`
   return keys.map(exportOf).join('')
 }
 
 /** Returns the modules that a program evaluates at its start, and the other modules that those import dynamically. */
-async function traceImports({ build }, { entry }) {
-  const options = { entryPoints: [`./${entry}`], format: 'esm', packages: 'external', sourcemap: false, write: false }
-  const { inputs } = (await build(options)).metafile
-  const importsOf = (file, kind) =>
-    inputs[file].imports.filter((each) => each.kind === kind && !each.external).map(({ path }) => path)
+async function traceImports(
+  { build }: BundleContext,
+  { entry }: Script,
+): Promise<{ eager: Set<string>; lazyEntries: string[] }> {
+  const options: Esbuild.BuildOptions = {
+    entryPoints: [`./${entry}`],
+    format: 'esm',
+    packages: 'external',
+    sourcemap: false,
+    write: false,
+  }
+  const { inputs } = await build(options)
+  const importsOf = (file: string, kind: Esbuild.ImportKind) =>
+    (inputs[file] ?? assert.fail(`esbuild has not read ${file}`)).imports
+      .filter((each) => each.kind === kind && !each.external)
+      .map(({ path }) => path)
   const eager = new Set([entry])
   for (const file of eager) for (const imported of importsOf(file, 'import-statement')) eager.add(imported)
   const dynamic = new Set([...eager].flatMap((file) => importsOf(file, 'dynamic-import')))
@@ -121,10 +171,16 @@ async function traceImports({ build }, { entry }) {
  * Returns the source of a module that sets `target` to an object with a getter function for each export in `keys`. A module that is
  * evaluated anyway is imported statically, because V8 parses a module twice if `require` has put it into a function.
  */
-function buildGetters({ dist }, target, keys, isEager) {
-  const [imports, getters] = [[], []]
+function buildGetters(
+  { dist }: BundleContext,
+  target: string,
+  keys: readonly string[],
+  isEager: (file: string) => boolean,
+): string {
+  const imports: string[] = []
+  const getters: string[] = []
   for (const [i, key] of keys.entries()) {
-    const [file, name] = key.split('#')
+    const [file = '', name] = key.split('#')
     const path = JSON.stringify(join(dist, file))
     if (isEager(file)) imports.push(`import { ${name} as export${i} } from ${path}\n`)
     getters.push(`${JSON.stringify(key)}: () => ${isEager(file) ? `export${i}` : `require(${path}).${name}`},\n`)
@@ -133,7 +189,7 @@ function buildGetters({ dist }, target, keys, isEager) {
 }
 
 /** @returns the files that the program's scripts contain */
-async function bundleProgram(context, { lazyPart, ...program }) {
+async function bundleProgram(context: BundleContext, { lazyPart, ...program }: Program): Promise<string[]> {
   const { eager, lazyEntries } = await traceImports(context, program)
   const hasLazyPart = lazyPart !== undefined && !context.inlinesPackages
   const subprograms = hasLazyPart ? [{ name: lazyPart, entries: lazyEntries }] : program.subprograms
@@ -141,20 +197,21 @@ async function bundleProgram(context, { lazyPart, ...program }) {
   const files = await bundleScript(context, program, loaders)
   if (subprograms.length === 0) return files
 
-  const shared = new Map()
+  const shared = new Map<string, string>()
   for (const file of files.filter((each) => !each.startsWith('../') && !loaders.has(each)))
     shared.set(file, buildStub(await listExports(context, file), '__sharedModules'))
-  const usedKeys = new Set()
+  const usedKeys = new Set<string>()
   for (const { name, entries } of subprograms) {
-    const [index, loader] = [`programs/${name}.index.js`, `programs/${name}.loader.js`]
+    const index = `programs/${name}.index.js`
+    const loader = `programs/${name}.loader.js`
     const keys = await Promise.all(entries.map((entry) => listExports(context, entry)))
     const indexSource = buildGetters(context, 'export const getters', keys.flat(), () => entries.length === 1)
     files.push(...(await bundleScript(context, { name, entry: index }, new Map([...shared, [index, indexSource]]))))
     const script = readFileSync(join(context.dist, `programs/${name}.cjs`), 'utf8')
-    for (const [, key] of script.matchAll(/__sharedModules\["(.+?)"\]/g)) usedKeys.add(key)
+    for (const [, key = ''] of script.matchAll(/__sharedModules\["(.+?)"\]/g)) usedKeys.add(key)
     loaders.set(loader, `export const { getters } = __loadScript(${JSON.stringify(name)}, __sharedModules)`)
     const getters = `require(${JSON.stringify(join(context.dist, loader))}).getters`
-    for (const [i, entry] of entries.entries()) loaders.set(entry, buildStub(keys[i], getters))
+    for (const [i, entry] of entries.entries()) loaders.set(entry, buildStub(keys[i] ?? [], getters))
   }
   const index = `programs/${program.name}.index.js`
   const getters = buildGetters(context, '__sharedModules', [...usedKeys], (file) => eager.has(file))
@@ -167,13 +224,22 @@ async function bundleProgram(context, { lazyPart, ...program }) {
  * @param root the directory that contains `node_modules` and a compiled `dist`
  * @param inlinesPackages true for the image. In the npm package, `overrides` must be able to replace the other dependencies.
  */
-export async function bundlePrograms(root, { inlinesPackages = false } = {}) {
+export async function bundlePrograms(root: string, { inlinesPackages = false } = {}): Promise<void> {
   const dist = realpathSync(join(root, 'dist'))
-  const esbuild = createRequire(join(root, 'package.json'))('esbuild')
-  const defaults = { bundle: true, platform: 'node', sourcemap: true, sourcesContent: false, metafile: true }
-  const build = (options) => esbuild.build({ absWorkingDir: dist, logLevel: 'error', ...defaults, ...options })
+  const esbuild: typeof Esbuild = createRequire(join(root, 'package.json'))('esbuild')
+  const defaults: Esbuild.BuildOptions = { bundle: true, platform: 'node', sourcemap: true, sourcesContent: false }
+  const build: BundleContext['build'] = async (options) => {
+    const { metafile } = await esbuild.build({
+      absWorkingDir: dist,
+      logLevel: 'error',
+      ...defaults,
+      ...options,
+      metafile: true,
+    })
+    return metafile
+  }
   rmSync(join(dist, 'programs'), { recursive: true, force: true })
-  const files = []
+  const files: string[] = []
   for (const program of programs) files.push(...(await bundleProgram({ dist, build, inlinesPackages }, program)))
   writeFileSync(join(dist, 'programs/LICENSES.txt'), licensesOf(dist, files))
   for (const { name, entry } of threads) {

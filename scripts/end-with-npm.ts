@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs'
  * processes. A shell between npm and this process may outlive npm. The exit of npm's own parent is ignored, because
  * that is how npm is left running in the background.
  */
-export function whenNpmIsGone(stop) {
-  if (process.env.npm_lifecycle_event === undefined) return
+export function whenNpmIsGone(stop: () => void): void {
+  if (process.env['npm_lifecycle_event'] === undefined) return
   const parent = process.ppid
   const isShell = isShellOfNpm(parent)
   const npmBehind = () => (isShell ? parentOf(parent) : undefined)
@@ -22,7 +22,7 @@ export function whenNpmIsGone(stop) {
  * npm runs `sh -c SCRIPT`. Some shells, including bash, exec the script's program, in which case npm is the direct
  * parent.
  */
-function isShellOfNpm(pid) {
+function isShellOfNpm(pid: number): boolean {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[1] === '-c'
   } catch {
@@ -31,7 +31,7 @@ function isShellOfNpm(pid) {
 }
 
 /** Returns the parent pid, or undefined if the process has exited or the system has no /proc. */
-function parentOf(pid) {
+function parentOf(pid: number): string | undefined {
   try {
     // The state and the parent pid follow the command name, which may contain any character.
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ')[1]

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
 /** Concatenates the license texts of the packages that the bundled files belong to. */
-export function licensesOf(root, files) {
+export function licensesOf(root: string, files: readonly string[]): string {
   const folders = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []))
   const texts = [...folders].sort().map((folder) => {
     const { name, version } = JSON.parse(readFileSync(resolve(root, folder, 'package.json'), 'utf8'))

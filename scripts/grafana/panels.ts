@@ -2,15 +2,16 @@
  * The dashboard's panels, ordered from top to bottom as an on-call engineer needs them: the overview, members, client
  * requests, write latency, peer traffic, storage and process. The rows of optional features follow, collapsed.
  *
- * `queries` holds pairs of a PromQL expression and its legend. `queries.mjs` expands selectors such as `$members`, and gives a
+ * `queries` holds pairs of a PromQL expression and its legend. `queries.ts` expands selectors such as `$members`, and gives a
  * query whose legend has `{{member}}` one series for each member. Such a query must keep the labels of `target`.
  */
-import { membersAndRoles, overview } from './overview.mjs'
-import { cluster, nameByTarget, ofActiveController, ofComponent, p99, rate, target } from './queries.mjs'
+import { membersAndRoles, overview } from './overview.ts'
+import { cluster, nameByTarget, ofActiveController, ofComponent, p99, rate, target } from './queries.ts'
+import type { Row } from './types.ts'
 
 const yesNo = { 0: { text: 'no', color: 'transparent' }, 1: { text: 'yes', color: 'blue' } }
 
-export const rows = [
+export const rows: readonly Row[] = [
   overview,
   membersAndRoles,
   {

@@ -5,49 +5,66 @@
  * A program that runs with `_KEELSON_TRAINING=1` adds the functions that it has called to its cache when it exits. Here `keelsonctl` and
  * one member of a cluster of two do so. That member starts, leads, follows and restarts.
  */
-import { execFile, spawn } from 'node:child_process'
+import assert from 'node:assert/strict'
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
+interface Member {
+  readonly name: string
+  readonly clientUrl: string
+  readonly peerUrl: string
+}
+
+interface MemberStatus {
+  readonly header: { readonly member_id: number }
+  readonly leader: number
+}
+
 /** Only stops a build that hangs. An emulated processor is many times slower than a real one. */
 const timeoutMinutes = 30
 
-const programPath = (name) => fileURLToPath(new URL(`../dist/cli/${name}.js`, import.meta.url))
-const run = (name, args, env) =>
+const programPath = (name: string) => fileURLToPath(new URL(`../dist/cli/${name}.js`, import.meta.url))
+const run = (name: string, args: readonly string[], env: NodeJS.ProcessEnv) =>
   promisify(execFile)(process.execPath, [programPath(name), ...args], { env, timeout: timeoutMinutes * 60_000 })
-const plain = { PATH: process.env.PATH, NODE_DISABLE_COMPILE_CACHE: '1' }
+const plain = { PATH: process.env['PATH'], NODE_DISABLE_COMPILE_CACHE: '1' }
 const training = { ...plain, _KEELSON_TRAINING: '1' }
 
-async function findFreePorts(count) {
+async function findFreePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => server.address().port)
+  const ports = servers.map((server) => (server.address() as AddressInfo).port)
   await Promise.all(servers.map((server) => once(server.close(), 'close')))
   return ports
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'keelson-training-'))
-const children = new Set()
+const children = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of children) child.kill('SIGKILL')
   rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
 })
 
 const ports = await findFreePorts(4)
-const [trainee, partner] = ['trainee', 'partner'].map((name, i) => ({
+const describeMember = (name: string, i: number): Member => ({
   name,
   clientUrl: `http://127.0.0.1:${ports[2 * i]}`,
   peerUrl: `https://127.0.0.1:${ports[2 * i + 1]}`,
-}))
+})
+const trainee = describeMember('trainee', 0)
+const partner = describeMember('partner', 1)
 
 /** Resolves once the member serves clients, to a function that stops it and returns its log. Any other exit of the member fails the training. */
-async function startMember({ name, clientUrl, peerUrl }, env) {
+async function startMember(
+  { name, clientUrl, peerUrl }: Member,
+  env: NodeJS.ProcessEnv,
+): Promise<() => Promise<string>> {
   const args = [
     `--name=${name}`,
     `--data-dir=${join(directory, name)}`,
@@ -68,13 +85,13 @@ async function startMember({ name, clientUrl, peerUrl }, env) {
     killSignal: 'SIGKILL',
   })
   children.add(child)
-  const log = []
+  const log: string[] = []
   let isStopping = false
   const exited = once(child, 'close').then(([code, signal]) => {
     if (!isStopping || code !== 0) throw new Error(`${name} exited with ${signal ?? code}:\n${log.join('\n')}`)
     return log.join('\n')
   })
-  const ready = new Promise((resolve) => {
+  const ready = new Promise<void>((resolve) => {
     createInterface(child.stderr).on('line', (line) => {
       log.push(line)
       if (line.includes('ready to serve client requests')) resolve()
@@ -88,17 +105,17 @@ async function startMember({ name, clientUrl, peerUrl }, env) {
   }
 }
 
-async function keelsonctl({ clientUrl }, ...args) {
+async function keelsonctl({ clientUrl }: Member, ...args: string[]): Promise<string> {
   const timeouts = [`--dial-timeout=${timeoutMinutes}m`, `--command-timeout=${timeoutMinutes}m`]
   return (await run('keelsonctl', [`--endpoints=${clientUrl}`, ...timeouts, ...args], training)).stdout
 }
 
-async function readStatus(member) {
+async function readStatus(member: Member): Promise<MemberStatus> {
   const [{ Status }] = JSON.parse(await keelsonctl(member, 'endpoint', 'status', '--write-out=json'))
   return Status
 }
 
-async function useCluster() {
+async function useCluster(): Promise<void> {
   const [, lease] = (await keelsonctl(trainee, 'lease', 'grant', '3600')).split(' ')
   await keelsonctl(trainee, 'put', 'key', 'value', `--lease=${lease}`)
   await keelsonctl(partner, 'put', 'other', 'value')
@@ -108,15 +125,16 @@ async function useCluster() {
   for (const path of ['/health', '/livez', '/readyz', '/metrics']) await (await fetch(trainee.clientUrl + path)).text()
 }
 
-async function transferLeadership() {
+async function transferLeadership(): Promise<void> {
   const { header, leader } = await readStatus(trainee)
   const [from, to] = header.member_id === leader ? [trainee, partner] : [partner, trainee]
   const members = (await keelsonctl(trainee, 'member', 'list')).split('\n').map((line) => line.split(', '))
-  const [id] = members.find(([, , name]) => name === to.name)
+  const [id] = members.find(([, , name]) => name === to.name) ?? []
+  assert(id !== undefined, `the member list lacks ${to.name}`)
   await keelsonctl(from, 'move-leader', id)
 }
 
-function assertCacheAccepted(script, log) {
+function assertCacheAccepted(script: string, log: string): void {
   if (!new RegExp(`V8 accepted the code cache .*/${script}\\.cjs\\.cache$`, 'm').test(log))
     throw new Error(`${script} does not use its code cache:\n${log}`)
 }

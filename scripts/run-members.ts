@@ -3,17 +3,36 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { whenNpmIsGone } from './end-with-npm.mjs'
-import { serverEnvironment } from './server-environment.mjs'
+import { whenNpmIsGone } from './end-with-npm.ts'
+import { serverEnvironment } from './server-environment.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
+
+export interface LocalMember {
+  readonly name: string
+  /** The client port. */
+  readonly client: number
+  /** The advertised peer port. */
+  readonly peer: number
+  /** The peer port that the member listens on, if a proxy has the advertised one. */
+  readonly listenPeer?: number
+  /** The ANSI color code of the member's log prefix. */
+  readonly colour: number
+  readonly flags?: readonly string[]
+}
+
+interface LogLine {
+  readonly name: string
+  readonly prefix: string
+  readonly line: string
+}
 
 /**
  * Holds back the log of a start, which is longer than a screen and would bury the hint. `succeed` saves those lines in
  * `directory`, and `show` prints them. After either call, lines are printed as they arrive.
  */
-function startupLog(directory, quietMs) {
-  let held = []
+function startupLog(directory: string, quietMs: number) {
+  let held: LogLine[] | undefined = []
   const release = () => {
     const lines = held ?? []
     held = undefined
@@ -26,7 +45,7 @@ function startupLog(directory, quietMs) {
   const timer = setTimeout(show, quietMs)
   return {
     show,
-    add(name, prefix, line) {
+    add(name: string, prefix: string, line: string) {
       if (held === undefined) console.log(prefix, line)
       else held.push({ name, prefix, line })
     },
@@ -44,7 +63,12 @@ function startupLog(directory, quietMs) {
  * Runs a cluster on loopback in one terminal, with its data in keelson-data/`directory`. Resolves when all members have
  * exited. The log of the start is shown only if a member exits, or if the start takes longer than `quietMs`.
  */
-export async function runMembers(directory, members, hint, quietMs = 15_000) {
+export async function runMembers(
+  directory: string,
+  members: readonly LocalMember[],
+  hint: string,
+  quietMs = 15_000,
+): Promise<void> {
   const initialCluster = members.map(({ name, peer }) => `${name}=http://127.0.0.1:${peer}`).join(',')
   const colours = process.stdout.isTTY === true
   const log = startupLog(`keelson-data/${directory}`, quietMs)
@@ -83,10 +107,10 @@ export async function runMembers(directory, members, hint, quietMs = 15_000) {
     })
     return child
   })
-  const stopAll = (signal) => {
+  const stopAll = (signal: NodeJS.Signals) => {
     for (const child of running) child.kill(signal)
   }
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopAll)
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, stopAll)
   process.on('SIGHUP', () => stopAll('SIGTERM'))
   whenNpmIsGone(() => stopAll('SIGTERM'))
   await Promise.all(running.map((child) => once(child, 'exit')))

@@ -8,12 +8,12 @@ import { dirname, join } from 'node:path'
  * context.
  */
 const loader = (
-  entry,
-) => `const { createRequire } = require('node:vm').runInThisContext('process').getBuiltinModule('node:module')
+  entry: string,
+): string => `const { createRequire } = require('node:vm').runInThisContext('process').getBuiltinModule('node:module')
 module.exports = createRequire(__filename)('../${entry}/index.js')
 `
 
-export function write(path, text) {
+export function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, text)
 }
@@ -23,7 +23,7 @@ export function write(path, text) {
  * that directory. Their `.ts` specifiers become `.js`, which any TypeScript accepts. Their `#private` markers are
  * removed, because TypeScript would treat each copy of a marked class as a different type.
  */
-export function copyDeclarations(dist, entry, directory) {
+export function copyDeclarations(dist: string, entry: string, directory: string): string {
   const modules = new Set([`${entry}/index`])
   for (const module of modules) {
     const source = readFileSync(join(dist, `${module}.d.ts`), 'utf8')
@@ -38,7 +38,7 @@ export function copyDeclarations(dist, entry, directory) {
 }
 
 /** Writes `commonjs` into a freshly compiled `dist`. */
-export function writeCommonJsEntries(dist) {
+export function writeCommonJsEntries(dist: string): void {
   const directory = join(dist, 'commonjs')
   write(join(directory, 'package.json'), '{ "type": "commonjs" }\n')
   for (const entry of ['client', 'testing']) {

@@ -6,7 +6,12 @@
 import { memberId } from '../src/state/cluster/ids.ts'
 import { parseCallerId } from '../test/support/peer/caller.ts'
 import { TcpProxy } from '../test/support/peer/proxy.ts'
-import { runMembers } from './run-members.mjs'
+import { type LocalMember, runMembers } from './run-members.ts'
+
+interface RegionMember extends LocalMember {
+  readonly region: string
+  readonly listenPeer: number
+}
 
 const latencyMs = 40
 const token = 'regions'
@@ -18,7 +23,7 @@ const regions = [
 const numbers = [1, 2, 3]
 const topology = regions.map(({ region }) => `${region}=${numbers.map((n) => `${region}${n}`)}`).join(';')
 const shared = ['--enable-c-raft', `--c-raft-initial-topology=${topology}`, `--initial-cluster-token=${token}`]
-const members = regions.flatMap(({ region, ports, colour }) =>
+const members: readonly RegionMember[] = regions.flatMap(({ region, ports, colour }) =>
   numbers.map((n) => ({
     name: `${region}${n}`,
     region,
@@ -42,16 +47,18 @@ const hint = `
   keelson-data/regions/NAME/member. Ctrl-C stops all.
 `
 
-async function delay({ region, peer, listenPeer }) {
+async function delay({ region, peer, listenPeer }: RegionMember): Promise<TcpProxy> {
   const near = members
     .filter((other) => other.region === region)
     .map((other) => memberId([`http://127.0.0.1:${other.peer}`], token).toString(16))
-  const proxy = await TcpProxy.start({ host: '127.0.0.1', port: listenPeer }, peer).catch((error) => {
-    console.error(
-      `cannot listen on port ${peer} (${error.code}): stop the process that uses it, such as another npm run cluster -- regions`,
-    )
-    process.exit(1)
-  })
+  const proxy = await TcpProxy.start({ host: '127.0.0.1', port: listenPeer }, peer).catch(
+    (error: NodeJS.ErrnoException) => {
+      console.error(
+        `cannot listen on port ${peer} (${error.code}): stop the process that uses it, such as another npm run cluster -- regions`,
+      )
+      process.exit(1)
+    },
+  )
   proxy.latencyMs = latencyMs
   proxy.isLong = (head) => !near.includes(parseCallerId(head))
   return proxy

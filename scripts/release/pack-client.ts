@@ -1,23 +1,24 @@
 /**
- * `node scripts/release/pack-client.mjs DIRECTORY` packs `src/client` as the npm package `keelson-client` and prints the
+ * `node scripts/release/pack-client.ts DIRECTORY` packs `src/client` as the npm package `keelson-client` and prints the
  * path of the tarball. The project must be built, because the type declarations come from `dist/`.
  *
  * The code is one CommonJS bundle, and the ES module re-exports it. With two bundles, a program that uses both `import`
  * and `require` would have two copies of each error class, and `instanceof` would fail.
  */
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
-import { alwaysInlined } from '../bundle-programs.mjs'
-import { licensesOf } from '../bundled-licenses.mjs'
-import { copyDeclarations, write } from '../commonjs-entries.mjs'
+import { type BuildOptions, build } from 'esbuild'
+import { alwaysInlined } from '../bundle-programs.ts'
+import { licensesOf } from '../bundled-licenses.ts'
+import { copyDeclarations, write } from '../commonjs-entries.ts'
+import { manifest as project } from '../manifest.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const project = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const dependency = '@grpc/grpc-js'
 
 const manifest = {
@@ -41,8 +42,8 @@ const manifest = {
   dependencies: { [dependency]: project.dependencies[dependency] },
 }
 
-async function writeCode(staged) {
-  const options = {
+async function writeCode(staged: string): Promise<void> {
+  const options: BuildOptions = {
     entryPoints: [join(root, 'src/client/index.ts')],
     absWorkingDir: root,
     bundle: true,
@@ -53,7 +54,8 @@ async function writeCode(staged) {
   await build({ ...options, format: 'cjs', outfile: join(staged, 'index.js') })
   // Only an ES module build lists its exports.
   const { metafile } = await build({ ...options, format: 'esm', write: false, metafile: true })
-  const [{ exports }] = Object.values(metafile.outputs)
+  const [output] = Object.values(metafile.outputs)
+  assert(output !== undefined, 'esbuild has no output for the client')
   const sources = Object.entries(metafile.inputs).filter(([file]) => file.startsWith('src/'))
   const packages = sources.flatMap(([, { imports }]) => imports.map(({ path, original = path }) => original))
   const stray = packages.find(
@@ -63,24 +65,24 @@ async function writeCode(staged) {
   write(join(staged, 'LICENSES.txt'), licensesOf(root, Object.keys(metafile.inputs)))
   write(
     join(staged, 'index.mjs'),
-    `import client from './index.js'\n\nexport const { ${exports.join(', ')} } = client\n`,
+    `import client from './index.js'\n\nexport const { ${output.exports.join(', ')} } = client\n`,
   )
 }
 
-function writeTypes(staged) {
+function writeTypes(staged: string): void {
   write(join(staged, 'index.d.ts'), copyDeclarations(join(root, 'dist'), 'client', staged))
   write(join(staged, 'index.d.mts'), "export * from './index.js'\n")
 }
 
 /** The README is the client guide. Links to other pages become plain text, because the package lacks those pages. */
-function writeReadme(staged) {
+function writeReadme(staged: string): void {
   const guide = readFileSync(join(root, 'docs/guides/client.md'), 'utf8')
   write(join(staged, 'README.md'), guide.replaceAll(/\[([^[\]]+)\]\((?!#|\w+:)[\w./#-]+\)/g, '$1'))
 }
 
 const [destination, ...surplus] = process.argv.slice(2)
 if (destination === undefined || surplus.length > 0) {
-  console.error('usage: node scripts/release/pack-client.mjs DIRECTORY')
+  console.error('usage: node scripts/release/pack-client.ts DIRECTORY')
   process.exit(2)
 }
 const staged = mkdtempSync(join(tmpdir(), 'keelson-client-'))

@@ -2,7 +2,7 @@
  * `npm run cluster`: runs three members on loopback in one terminal, with each log line prefixed by the member's name
  * in color. Client endpoints: 127.0.0.1:2379, :22379, :32379. Data: ./keelson-data/cluster. Ctrl-C stops all three.
  */
-import { runMembers } from './run-members.mjs'
+import { runMembers } from './run-members.ts'
 
 const members = [
   { name: 'm1', client: 2379, peer: 2380, colour: 36 },

@@ -6,16 +6,16 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { whenNpmIsGone } from './end-with-npm.mjs'
-import { serverEnvironment } from './server-environment.mjs'
+import { whenNpmIsGone } from './end-with-npm.ts'
+import { serverEnvironment } from './server-environment.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const given = process.argv.slice(2)
-const has = (name) => given.some((word) => word.replace(/^--?/, '').split('=')[0] === name)
-const fromFile = has('config-file') || process.env.ETCD_CONFIG_FILE || process.env.KEELSON_CONFIG_FILE
-const set = (name) =>
+const has = (name: string) => given.some((word) => word.replace(/^--?/, '').split('=')[0] === name)
+const fromFile = has('config-file') || process.env['ETCD_CONFIG_FILE'] || process.env['KEELSON_CONFIG_FILE']
+const set = (name: string) =>
   has(name) || ['ETCD_', 'KEELSON_'].some((p) => process.env[p + name.toUpperCase().replaceAll('-', '_')])
-const defaults = []
+const defaults: string[] = []
 if (!fromFile && !set('data-dir')) defaults.push('--data-dir=keelson-data')
 if (!fromFile && !set('log-format')) defaults.push('--log-format=text')
 
@@ -35,7 +35,7 @@ lines.on('line', async (line) => {
   if (line.includes('insecurely')) process.stderr.write(await firstSteps())
 })
 
-async function firstSteps() {
+async function firstSteps(): Promise<string> {
   const here = address.replace(/^(localhost|0\.0\.0\.0|\[::\]):/, '127.0.0.1:')
   const endpoints = here === '127.0.0.1:2379' ? '' : ` --endpoints ${here}`
   const data = defaults.includes('--data-dir=keelson-data') ? ', its data is in ./keelson-data' : ''
@@ -59,7 +59,7 @@ ${web}
 }
 
 whenNpmIsGone(() => child.kill('SIGTERM'))
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill(signal))
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal))
 process.on('SIGHUP', () => child.kill('SIGTERM'))
 child.on('exit', (code, signal) => {
   if (signal !== null) process.removeAllListeners(signal)

@@ -1,20 +1,21 @@
 /**
- * Builds the dashboard `keelson.json` from `panels.mjs`. `npm run generate -- docs` writes it.
+ * Builds the dashboard `keelson.json` from `panels.ts`. `npm run generate -- docs` writes it.
  * A test fails if the dashboard is out of date or queries a metric that does not exist.
  */
 import { fileURLToPath } from 'node:url'
-import { annotations, gray } from './overview.mjs'
-import { rows } from './panels.mjs'
-import { expandSelectors, nameMembers } from './queries.mjs'
+import { annotations, gray } from './overview.ts'
+import { rows } from './panels.ts'
+import { expandSelectors, nameMembers } from './queries.ts'
+import type { Mappings, Panel, PanelType } from './types.ts'
 
 const columns = 24
 /** The value of a variable's `hide` that removes it from the page. */
 const hidden = 2
 const source = { type: 'prometheus', uid: `\${datasource}` }
 
-const refIdOf = (index) => String.fromCharCode(65 + index)
+const refIdOf = (index: number) => String.fromCharCode(65 + index)
 
-function panelOf(panel) {
+function panelOf(panel: Panel): object {
   const { title, type = 'timeseries', text, queries } = panel
   const instant = type === 'stat' || type === 'table'
   return {
@@ -35,10 +36,12 @@ function panelOf(panel) {
   }
 }
 
-const valueMapping = (options) => ({ type: 'value', options })
+const valueMapping = (options: Mappings) => ({ type: 'value', options })
 
-/** @param panel `steps` maps each color to the value from which it applies, in ascending order */
-function defaultsOf(type, { unit = 'short', decimals, noValue, stacked, mappings, steps = {} }) {
+function defaultsOf(
+  type: PanelType,
+  { unit = 'short', decimals, noValue, stacked, mappings, steps = {} }: Panel,
+): object {
   const common = { unit, decimals, noValue, mappings: mappings && [valueMapping(mappings)] }
   if (type === 'timeseries') {
     const fill = stacked ? { fillOpacity: 30, stacking: { mode: 'normal' } } : { fillOpacity: 5 }
@@ -53,8 +56,8 @@ function defaultsOf(type, { unit = 'short', decimals, noValue, stacked, mappings
   return { ...common, color: { mode: 'thresholds' }, thresholds }
 }
 
-function overridesOf({ queryColors = [], columnStyles = {} }) {
-  const override = (id, options, properties) => ({
+function overridesOf({ queryColors = [], columnStyles = {} }: Panel): object[] {
+  const override = (id: string, options: string, properties: Readonly<Record<string, unknown>>) => ({
     matcher: { id, options },
     properties: Object.entries(properties).flatMap(([id, value]) => (value === undefined ? [] : { id, value })),
   })
@@ -74,7 +77,7 @@ function overridesOf({ queryColors = [], columnStyles = {} }) {
   ]
 }
 
-function optionsOf(type, { isFilled, columns: names }) {
+function optionsOf(type: PanelType, { isFilled, columns: names = {} }: Panel): object {
   if (type === 'timeseries') {
     return { legend: { displayMode: 'list', placement: 'bottom' }, tooltip: { mode: 'multi', sort: 'desc' } }
   }
@@ -85,7 +88,7 @@ function optionsOf(type, { isFilled, columns: names }) {
 }
 
 /** Merges the rows of all queries that have the same labels, and orders and renames the columns. */
-function tableTransformations({ columns: names, hide }) {
+function tableTransformations({ columns: names = {}, hide = [] }: Panel): object[] {
   const excludeByName = Object.fromEntries(hide.map((name) => [name, true]))
   const indexByName = Object.fromEntries(Object.keys(names).map((name, i) => [name, i]))
   return [
@@ -95,15 +98,16 @@ function tableTransformations({ columns: names, hide }) {
 }
 
 /** Grafana keeps the panels of a collapsed row inside the row, and those of an open row after it. */
-function layOut() {
-  const panels = []
+function layOut(): object[] {
+  const panels: object[] = []
   let id = 0
   let top = 0
   for (const { title, isCollapsed = false, panels: inRow } of rows) {
     const gridPos = { x: 0, y: top, w: columns, h: 1 }
-    const row = { id: ++id, title, type: 'row', collapsed: isCollapsed, gridPos, panels: [] }
+    const nested: object[] = []
+    const row = { id: ++id, title, type: 'row', collapsed: isCollapsed, gridPos, panels: nested }
     panels.push(row)
-    const parent = isCollapsed ? row.panels : panels
+    const parent = isCollapsed ? nested : panels
     let [x, y, height] = [0, top + 1, 0]
     for (const panel of inRow) {
       const { w = 8, h = 7 } = panel
@@ -117,7 +121,7 @@ function layOut() {
   return panels
 }
 
-function dashboard() {
+function dashboard(): object {
   return {
     title: 'Keelson',
     uid: 'keelson',
@@ -150,7 +154,7 @@ function dashboard() {
  * are the values that their queries find, and never `.*`. The queries find Keelson's instances, and etcd's only on request.
  * The user chooses members by name, and `pod` holds every address that those members had in the time range.
  */
-function variables() {
+function variables(): object[] {
   const offered = 'instance=~"$keelson|$etcd"'
   const chosen = 'namespace=~"$namespace",job=~"$cluster"'
   // Selects Keelson's members by their names, and etcd's by their Go version. An empty alternative matches a missing label.
@@ -173,13 +177,13 @@ function variables() {
 }
 
 /** A drop-down list of the keys of `values`, which starts at the first. */
-function choice(name, label, values) {
+function choice(name: string, label: string, values: Readonly<Record<string, string>>): object {
   const options = Object.entries(values).map(([text, value], i) => ({ text, value, selected: i === 0 }))
   const query = options.map(({ text, value }) => `${text} : ${value}`).join(', ')
   return { name, label, type: 'custom', query, options, current: options[0] }
 }
 
-function variable(name, query) {
+function variable(name: string, query: string): object {
   return {
     name,
     type: 'query',
@@ -194,7 +198,7 @@ function variable(name, query) {
 }
 
 /** Returns the expected contents of `keelson.json`. */
-export function dashboardText() {
+export function dashboardText(): string {
   return `${JSON.stringify(dashboard(), null, 2)}\n`
 }
 

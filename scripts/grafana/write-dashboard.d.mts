@@ -1,2 +1,0 @@
-export declare function dashboardText(): string
-export declare const dashboardPath: string
