@@ -3,6 +3,7 @@ import '../platform/process/process-defaults.ts'
 import type { SaveCodeCache } from '../platform/process/load-program.ts'
 import { invokedName } from '../platform/process/process-name.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
+import { openStandardOutput } from '../platform/process/standard-output.ts'
 import { kubectlPlugin, program } from '../tools/keelsonctl/program.ts'
 import { type Program, runProgram } from '../tools/keelsonctl/shared/program.ts'
 
@@ -25,7 +26,14 @@ export async function runKeelsonctl({ isKubectlPlugin, saveCodeCache }: Invocati
   const invoked = isKubectlPlugin ? kubectlPlugin : { ...program, isEtcdctl: invokedName === 'etcdctl' }
   const words = process.argv.slice(2)
   process.on('exit', (code) => saveCodeCache(nameWorkload(invoked, words, code)))
-  process.exitCode = await runProgram(invoked, words, process.env)
+  const streams = {
+    get stdin() {
+      return process.stdin
+    },
+    stdout: openStandardOutput(),
+    stderr: process.stderr,
+  }
+  process.exitCode = await runProgram(invoked, words, process.env, streams)
   // Exit even if stdin is open or a connection is still closing.
   if (process.stdout.writableLength === 0) process.exit()
   // `drain` is emitted only if the buffer was full. A write callback runs after all earlier output, however little.
