@@ -12,6 +12,7 @@ const cases: readonly (readonly [cluster: string, status: ReplicaStatusInit, war
   ['a primary', {}, undefined],
   ['a primary whose target is down', { phase: ReplicaPhase.FEEDING, error: 'refused' }, undefined],
   ['a promoted standby whose former source is down', { guarding: true, error: 'refused' }, undefined],
+  ['a former source', { fenced: true }, /has fenced this cluster/],
   ['a standby that lags by an hour', { ...following, remoteRevision: 9000, lagMs: 3_600_000 }, undefined],
   ['a standby without a link', { ...following, error: 'refused', copiedTimeMs: 1000 }, /lost its source \(refused\).* up to 1970-/],
   ['a standby that has had no contact', { ...following, remoteRevision: 0 }, /lost its source \(its leader has had no contact/],

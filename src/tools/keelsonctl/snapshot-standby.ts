@@ -15,8 +15,9 @@ import { getRemoteRole, isRemoteReachable } from '../../state/cluster/replica-st
 
 const retryMs = 200
 
-/** Returns why the cluster is not receiving its source's writes. Returns undefined for a primary, and for a standby that only lags. */
+/** Returns why the cluster is not receiving its source's writes. Returns undefined for a working primary, and for a standby that only lags. */
 export function describeLostSource(status: ReplicaStatus): string | undefined {
+  if (status.fenced) return 'a standby has fenced this cluster, and may have taken its place'
   if (getRemoteRole(status) !== 'source' || isRemoteReachable(status)) return undefined
   const problem = status.blocked ? 'cannot copy from its source' : 'has lost its source'
   const cause = status.error || 'its leader has had no contact yet'
