@@ -228,7 +228,7 @@ const isTestCode = (file: string): boolean => file.startsWith('test/') || /\.(te
 /** The module of a file in `src`, or the area (`test/NAME`) of a file in `test`. */
 function findOwner(file: string): string {
   const [top, first = '', second = ''] = file.split('/')
-  if (top !== 'src') return `${top}/${first}`
+  if (top !== 'src') return `${top}/${first.replace(/\.ts$/, '')}`
   return first in allowed ? first : `${first}/${second}`
 }
 
