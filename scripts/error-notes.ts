@@ -1,5 +1,5 @@
 /** What the manual says about each request error. A row of `errorTable` without a note here does not compile. */
-import { Code, type Reason } from '../src/base/errors.ts'
+import { Code, type Reason } from '../src/rules/errors.ts'
 
 /** Whether the request that got the error has changed anything. */
 export type Effect = 'No' | 'Maybe' | 'Yes'

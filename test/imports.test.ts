@@ -12,7 +12,7 @@ import { findImports } from './support/find-imports.ts'
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 /** Every module may import these. */
-const common = ['base', 'generated', 'resources']
+const common = ['base', 'generated', 'rules', 'resources']
 
 const io = 'platform/io'
 const tls = 'platform/tls'
@@ -51,8 +51,8 @@ const member = 'server/member'
  */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   generated: [],
-  // The table of RPCs is checked against the types of the generated services.
   base: [],
+  rules: [],
   resources: [],
   [io]: [],
   [tls]: [io],
@@ -211,7 +211,7 @@ const layerOrders: Readonly<Record<string, readonly string[]>> = {
 const internal = ['index', 'state', 'checkpoint'].map((layer) => `${mvcc}/${layer}`)
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota', lineage]
+const deterministic = ['base', 'rules', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota', lineage]
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

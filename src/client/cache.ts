@@ -1,6 +1,6 @@
 /** A local copy of all keys under a prefix, which a watch keeps up to date. */
 
-import { hasReason } from '../base/errors.ts'
+import { hasReason } from '../rules/errors.ts'
 import { checkArgument, must, type OptionRules } from './arguments.ts'
 import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted } from './background.ts'
 import { WatchCanceled } from './errors.ts'

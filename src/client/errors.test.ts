@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 import { NotLeading, RpcError, SessionExpired } from './errors.ts'
 
 test('instanceof tells the error classes, their subclasses and other values apart', () => {

@@ -7,7 +7,7 @@
  */
 import type * as grpc from '@grpc/grpc-js'
 import { toError } from '../base/error-message.ts'
-import { Code, codeNames, errorTable, hasReason, type Reason, RequestError } from '../base/errors.ts'
+import { Code, codeNames, errorTable, hasReason, type Reason, RequestError } from '../rules/errors.ts'
 import type { Header } from './header.ts'
 
 /** A failed call whose message is not in the error table. */

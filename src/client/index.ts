@@ -1,5 +1,5 @@
 /** The client's public API. */
-export { type Reason, RequestError } from '../base/errors.ts'
+export { type Reason, RequestError } from '../rules/errors.ts'
 export { AuthService } from '../generated/etcdserverpb/auth.ts'
 export { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 export { KvService } from '../generated/etcdserverpb/kv.ts'

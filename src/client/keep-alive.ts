@@ -7,7 +7,7 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
-import { hasReason, RequestError } from '../base/errors.ts'
+import { hasReason, RequestError } from '../rules/errors.ts'
 import {
   type LeaseKeepAliveRequestInit,
   type LeaseKeepAliveResponse,

@@ -1,7 +1,7 @@
 /** The lease API. A lease expires unless it is renewed, and its attached keys are then deleted. */
 
 import { keyToBytes } from '../base/bytes.ts'
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
 import { checkArgument, checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'

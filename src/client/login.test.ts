@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 import { Login } from './login.ts'
 
 const stale = new RequestError('InvalidAuthToken')

@@ -1,5 +1,5 @@
 /** Exchanges a user and password for a token. All calls share one login, because each costs the server a bcrypt check. */
-import { hasReason, type Reason } from '../base/errors.ts'
+import { hasReason, type Reason } from '../rules/errors.ts'
 import { reasonOf } from './errors.ts'
 
 /**

@@ -9,7 +9,7 @@
  * Time is counted in ticks, so that a blocked event loop is not an outage.
  */
 import { errorMessage, toError } from '../base/error-message.ts'
-import { Code } from '../base/errors.ts'
+import { Code } from '../rules/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope, createReporter, invokeCallback } from './background.ts'
 import type { Balancer } from './balancer.ts'

@@ -9,7 +9,7 @@
  *  3. A new claim waits for the deletions in progress, so that it cannot adopt a key that is about to be deleted.
  */
 
-import { hasReason } from '../base/errors.ts'
+import { hasReason } from '../rules/errors.ts'
 import { AbortScope, abortable, createReporter, outlastOutage } from './background.ts'
 import { isTransient } from './errors.ts'
 import type { Header } from './header.ts'

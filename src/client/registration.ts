@@ -1,6 +1,6 @@
 /** A key that exists for as long as this process runs and can reach the cluster. */
 
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope, type BackgroundOptions, createReporter, repeatUntilAborted } from './background.ts'
 import { waitUntilDeleted } from './key-events.ts'

@@ -7,8 +7,8 @@
  */
 
 import { backOffMs } from '../base/back-off.ts'
-import { hasReason } from '../base/errors.ts'
-import { type MethodRecovery, rpcTable } from '../base/rpc-table.ts'
+import { hasReason } from '../rules/errors.ts'
+import { type MethodRecovery, rpcTable } from '../rules/rpc-table.ts'
 import type { MethodDefinition } from '../generated/runtime/service.ts'
 
 /** See `stranded-calls.ts`. `none` is for a call to one particular endpoint, which is never interrupted. */

@@ -8,7 +8,7 @@
 import { Duplex } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import * as grpc from '@grpc/grpc-js'
-import { hasReason, RequestError } from '../base/errors.ts'
+import { hasReason, RequestError } from '../rules/errors.ts'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 import { abortable, withDeadline } from './background.ts'

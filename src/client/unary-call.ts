@@ -6,7 +6,7 @@
  */
 import * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
-import { Code } from '../base/errors.ts'
+import { Code } from '../rules/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 import { callError, interruptionPrefix, isOutOfStreamIds, RpcError } from './errors.ts'
 import type { InFlight, Link } from './link.ts'

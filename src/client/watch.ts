@@ -1,5 +1,5 @@
 import type * as grpc from '@grpc/grpc-js'
-import { Code, errorTable, RequestError } from '../base/errors.ts'
+import { Code, errorTable, RequestError } from '../rules/errors.ts'
 import { KvService } from '../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse, WatchService } from '../generated/etcdserverpb/watch.ts'
 import { type Event, EventType } from '../generated/mvccpb/kv.ts'

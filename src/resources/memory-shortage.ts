@@ -1,4 +1,4 @@
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 
 /** A request lacks memory that a compaction would free. */
 export class HistoryHoldsMemory extends RequestError {

@@ -1,4 +1,4 @@
-import { RequestError } from '../base/errors.ts'
+import { RequestError } from '../rules/errors.ts'
 import type { Client } from '../client/client.ts'
 import type { Member } from '../server/member/member.ts'
 

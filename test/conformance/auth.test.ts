@@ -1,6 +1,6 @@
 /** Users, roles, tokens and permissions. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { PermissionType } from '../../src/generated/authpb/auth.ts'
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'

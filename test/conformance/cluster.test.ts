@@ -1,6 +1,6 @@
 /** The Cluster service, as far as a single member can exercise it. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { assertRpcError, methods, regionSize, section } from './harness.ts'
 
 const notFound = 'etcdserver: member not found'

@@ -1,6 +1,6 @@
 /** The KV service's responses, field by field: revisions, ranges, puts and deletes. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import {
   type RangeRequestInit,
   type RangeResponse,

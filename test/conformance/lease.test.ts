@@ -1,6 +1,6 @@
 /** Leases: ids, TTLs, attached keys and expiry. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import type { LeaseKeepAliveResponse } from '../../src/generated/etcdserverpb/lease.ts'
 import { StreamReader } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'

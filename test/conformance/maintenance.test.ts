@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../src/generated/etcdserverpb/maintenance.ts'
 import type { TestClient } from '../support/client.ts'
 import { assertRpcError, isLeaderEndpoint, methods, revisionOf, section } from './harness.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:http2'
 import * as grpc from '@grpc/grpc-js'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import type { TestClient } from '../support/client.ts'
 import { assertRpcError, methods, revisionOf, section } from './harness.ts'
 

@@ -1,6 +1,6 @@
 /** Transactions: compares, both branches, nesting and upfront validation. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import {
   type CompareInit,
   CompareResult,

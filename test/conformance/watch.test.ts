@@ -1,7 +1,7 @@
 /** Watches: which responses are sent, in which order, and which are never sent. */
 import assert from 'node:assert/strict'
 import type { ClientDuplexStream } from '@grpc/grpc-js'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import {
   FilterType,
   type WatchCreateRequestInit,

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import * as grpc from '@grpc/grpc-js'
 import * as fc from 'fast-check'
-import { Code } from '../../src/base/errors.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { type FuzzedMethod, fuzzedMethods } from '../support/rpc/rpc-messages.ts'
 
 /** A method and the encoded messages to send to it. */

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { claimOf, defaultPolicy, plainVolume } from '../../../test/support/fixtures/controller.ts'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { SeededEntropy } from '../../../test/support/simulated/entropy.ts'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import {
   LifecycleChangeResponse,

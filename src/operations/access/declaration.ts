@@ -26,7 +26,7 @@ export interface DeclaredUser {
   readonly permissions: readonly Permission[]
 }
 
-export { ledgerRolePrefix } from '../../base/reserved-roles.ts'
+export { ledgerRolePrefix } from '../../rules/reserved-roles.ts'
 export { rootName }
 export const defaultOwner = 'default'
 

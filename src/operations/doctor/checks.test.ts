@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clusterOf, type SeenMember } from '../../../test/support/fixtures/cluster-view.ts'
-import { errorTable, RequestError } from '../../base/errors.ts'
+import { errorTable, RequestError } from '../../rules/errors.ts'
 import { AlarmType } from '../../generated/etcdserverpb/maintenance.ts'
 import { createReplicaStatus } from '../../generated/keelson/replica.ts'
 import { checks } from './checks.ts'

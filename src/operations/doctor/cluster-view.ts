@@ -1,5 +1,5 @@
 /** The status of all members of a cluster at one moment, as observed by `keelsonctl` or a member's console. */
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import type { AlarmMember, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'

@@ -1,5 +1,5 @@
 /** The `disk` check: faults, and the latency of WAL syncs. */
-import { errorTable } from '../../base/errors.ts'
+import { errorTable } from '../../rules/errors.ts'
 import { type ClusterView, findReportedLeader, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'

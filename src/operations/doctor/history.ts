@@ -1,4 +1,4 @@
-import { errorTable } from '../../base/errors.ts'
+import { errorTable } from '../../rules/errors.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import { type ClusterView, getMemberDisplayName } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'

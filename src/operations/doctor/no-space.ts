@@ -1,6 +1,6 @@
 /** Explains a NOSPACE alarm. */
 import { hexId } from '../../base/bytes.ts'
-import { parseSpaceLimit, type SpaceLimit, spaceLimits } from '../../base/space-limits.ts'
+import { parseSpaceLimit, type SpaceLimit, spaceLimits } from '../../rules/space-limits.ts'
 import type { MemberView } from './cluster-view.ts'
 import { checkedMetrics, readRelease } from './member-metrics.ts'
 

@@ -1,6 +1,6 @@
 /** The check for the quorum, and for the members that do not respond. */
 import { hexId } from '../../base/bytes.ts'
-import { describeReplacement } from '../../base/replacement-advice.ts'
+import { describeReplacement } from '../../rules/replacement-advice.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'

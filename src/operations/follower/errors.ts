@@ -1,5 +1,5 @@
 /** The failures of requests to a remote cluster. Their messages are shown to the operator. */
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 
 /** An attempt failed, and may be repeated. */
 export class RemoteError extends Error {

@@ -5,7 +5,7 @@
  * user therefore fails at once. A timeout can mean a busy cluster or a wrong address, so it is retried, but not forever.
  */
 import { backOffMs } from '../../base/back-off.ts'
-import { Code, hasReason } from '../../base/errors.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import { codeOf, DialError } from '../../client/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 

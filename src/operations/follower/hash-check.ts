@@ -4,7 +4,7 @@
  * such as a heartbeat.
  */
 import { openEnd } from '../../base/bytes.ts'
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import { HistoryMismatch } from './errors.ts'
 import type { RemoteMember, RevisionHash } from './remote-member.ts'

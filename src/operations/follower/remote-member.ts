@@ -5,7 +5,7 @@
  * clients.
  */
 import { hexId } from '../../base/bytes.ts'
-import { Code, hasReason } from '../../base/errors.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import { codeOf, isTransient } from '../../client/errors.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { KvService, type RangeRequestInit, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'

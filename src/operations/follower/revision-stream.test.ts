@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import { KeyValue } from '../../generated/mvccpb/kv.ts'
 import { keyValueBytes } from '../../state/mvcc/types/key-value.ts'

@@ -7,7 +7,7 @@
  * prefix. After such a rejection it requests fragments, until it has caught up.
  */
 import { openEnd } from '../../base/bytes.ts'
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import type { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'

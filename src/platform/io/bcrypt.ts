@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module'
 import { Worker } from 'node:worker_threads'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 
 /** The result is a hash, or whether the password matches. */
 export type BcryptJob =

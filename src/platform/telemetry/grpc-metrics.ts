@@ -5,7 +5,7 @@
  * The series for etcd's core services start at 0, so rates are correct from the first call. As in etcd, the series for
  * the lock and election services appear with their first call.
  */
-import { codeNames } from '../../base/errors.ts'
+import { codeNames } from '../../rules/errors.ts'
 import type { Counter, Family, Histogram } from './metric-cells.ts'
 import type { SpanParent } from './tracing.ts'
 

@@ -5,7 +5,7 @@
  * therefore cannot leak a value, a password or a token into the log.
  */
 import { hexId, keyToBytes } from '../../base/bytes.ts'
-import { Code, codeNames, errorTable } from '../../base/errors.ts'
+import { Code, codeNames, errorTable } from '../../rules/errors.ts'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'

@@ -6,8 +6,8 @@
  * in memory and rejects further calls until the output works again.
  */
 import { hexId } from '../../base/bytes.ts'
-import { Code, errorTable } from '../../base/errors.ts'
-import type { CallKind } from '../../base/rpc-table.ts'
+import { Code, errorTable } from '../../rules/errors.ts'
+import type { CallKind } from '../../rules/rpc-table.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { LineOutput } from '../../platform/telemetry/line-output.ts'
 import { LineQueue } from '../../platform/telemetry/line-queue.ts'

@@ -1,5 +1,5 @@
 /** One member's part of each method of the Clients service. The member that received the call merges the parts. */
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import {
   Author,
   AuthorKind,

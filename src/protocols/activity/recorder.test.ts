@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
-import { Code, errorTable } from '../../base/errors.ts'
+import { Code, errorTable } from '../../rules/errors.ts'
 import { Clients } from '../../resources/clients.ts'
 import type { CallRecord } from '../api/calls/call-record.ts'
 import { ClientTable } from './client-table.ts'

@@ -1,6 +1,6 @@
 /** Passes the record of each call to the client table, the audit log and the request log. */
-import { Code, codeNames, errorTable } from '../../base/errors.ts'
-import type { CallKind } from '../../base/rpc-table.ts'
+import { Code, codeNames, errorTable } from '../../rules/errors.ts'
+import type { CallKind } from '../../rules/rpc-table.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { type WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'

@@ -1,6 +1,6 @@
 /** Logs slow unary calls, and all unary calls at the debug level, with the message and the field names that etcd uses. */
 import { keyToBytes } from '../../base/bytes.ts'
-import { codeNames } from '../../base/errors.ts'
+import { codeNames } from '../../rules/errors.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { traceIds } from '../../platform/telemetry/trace-ids.ts'
 import type { CallOutcome, CallRecord } from '../api/calls/call-record.ts'

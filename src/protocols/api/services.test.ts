@@ -10,7 +10,7 @@ import {
   silentLog,
 } from '../../../test/support/fakes/api.ts'
 import { BrokenInvariant } from '../../base/assert.ts'
-import { Code, RequestError } from '../../base/errors.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { MemberListRequest } from '../../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../../generated/grpc/health/v1/health.ts'
 import { storeClosedBefore } from '../../state/mvcc/types/store-closed.ts'

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { decodeUtf8 } from '../../base/decode-text.ts'
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { failure } from '../api/calls/service.ts'
 import { readRawBody } from '../http/raw-body.ts'
 

@@ -1,7 +1,7 @@
 /** Enforces `--console=read-only`. */
 
-import { Code } from '../../base/errors.ts'
-import { rpcTable } from '../../base/rpc-table.ts'
+import { Code } from '../../rules/errors.ts'
+import { rpcTable } from '../../rules/rpc-table.ts'
 import { isReadVariant } from '../api/calls/read-variant.ts'
 import { type CallInterceptor, type Failure, failure, type HostedService, hostMethod } from '../api/calls/service.ts'
 

@@ -3,7 +3,7 @@
  * and a stream has a sequence of them.
  */
 
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
 import { parseTimeout } from '../api/calls/grpc-timeout.ts'
 import type { Identity } from '../api/calls/member-port.ts'

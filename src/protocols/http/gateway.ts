@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { BrokenInvariant, unreachable } from '../../base/assert.ts'
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { countJsonItems } from '../../base/json-items.ts'
 import { eagerLists, JsonError, lazyLists } from '../../generated/runtime/codec.ts'
 import { parseJson } from '../../generated/runtime/json.ts'

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import test, { type TestContext } from 'node:test'
 import { gunzipSync } from 'node:zlib'
 import { FakeTimers, fakeMemberPort, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { createProbe } from '../api/calls/probe.ts'
 import { createHttpHandler, type HttpHandlerOptions } from './handler.ts'
 

@@ -7,7 +7,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { errorTable, RequestError } from '../../base/errors.ts'
+import { errorTable, RequestError } from '../../rules/errors.ts'
 import { AlarmType, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Probe } from '../api/calls/probe.ts'
 import { sendNotFound, sendText } from './reply.ts'

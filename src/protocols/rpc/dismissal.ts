@@ -1,4 +1,4 @@
-import { rpcTable } from '../../base/rpc-table.ts'
+import { rpcTable } from '../../rules/rpc-table.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 
 /** Which of the present connections to close gracefully. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream } from '../../../test/support/fakes/api.ts'
 import { BrokenInvariant } from '../../base/assert.ts'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { runHandler } from './grpc-call.ts'
 
 test('an exception in a handler fails its call', () => {

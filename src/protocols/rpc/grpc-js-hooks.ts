@@ -17,7 +17,7 @@ import {
 } from 'node:http2'
 import { type Server, type ServerDuplexStream, status } from '@grpc/grpc-js'
 import { assert, defined } from '../../base/assert.ts'
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { unknownMethodText } from './grpc/unknown-method.ts'
 
 /** The internals of the grpc-js 1.14.7 server that this module uses. */

@@ -3,7 +3,7 @@
  * which can already copy all data. It needs no password, so it can also replace root's, and after a restore.
  */
 
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { type CallOf, type CallRoutes, serveSignedCalls } from '../../consensus/peer/calls.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'

@@ -3,7 +3,7 @@
  */
 
 import { isLoopback, isSecureScheme } from '../../base/address.ts'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { ConsoleReport, ConsoleRequest } from '../../consensus/peer/call-messages.ts'
 import { type CallOf, type CallRoutes, serveCalls } from '../../consensus/peer/calls.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'

@@ -6,7 +6,7 @@
  * member that joins, and survives a crash of a member or of the controller.
  */
 
-import { restoreHoldRole } from '../../base/reserved-roles.ts'
+import { restoreHoldRole } from '../../rules/reserved-roles.ts'
 import { Role } from '../../generated/authpb/auth.ts'
 import { sleep } from '../../platform/io/clock.ts'
 import type { Row } from '../../storage/engine/engine.ts'

@@ -4,7 +4,7 @@
  */
 
 import { hexId } from '../../base/bytes.ts'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { BoundAddress } from '../../consensus/peer/peer-server.ts'
 import type {
   Call,

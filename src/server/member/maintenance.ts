@@ -1,4 +1,4 @@
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/calls/member-port.ts'

@@ -4,7 +4,7 @@
  * first marked as leaving, and stays listed and running until no quorum depends on it.
  */
 
-import { RequestError, throwIfFailed } from '../../base/errors.ts'
+import { RequestError, throwIfFailed } from '../../rules/errors.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { MemberChange, type MemberChangeInit } from '../../generated/keelson/raft.ts'

@@ -1,6 +1,6 @@
 /** Checks that a cluster can be a source or a target. */
 import { hexId } from '../../base/bytes.ts'
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'

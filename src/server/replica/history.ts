@@ -1,6 +1,6 @@
 /** Checks that two clusters have the same history: by their last change, and by hash. */
 
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 import type { HashComparison } from '../../generated/keelson/replica.ts'
 import { HistoryMismatch } from '../../operations/follower/errors.ts'
 import { checkCompaction, checkHash } from '../../operations/follower/hash-check.ts'

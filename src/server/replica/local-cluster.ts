@@ -1,6 +1,6 @@
 /** Lets the replica's tasks read this cluster's state, propose changes to it, and wait for changes. */
 
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { AbortScope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { ReplicaPhase, ReplicaState } from '../../generated/keelson/replica.ts'
 import { realClock } from '../../platform/io/clock.ts'
 import type { Member } from '../member/member.ts'

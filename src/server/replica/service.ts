@@ -1,7 +1,7 @@
 /** The `keelson.replica.Replica` service. Any user may read the status. Everything else needs the root role. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { Code, RequestError } from '../../base/errors.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { redactValue } from '../../base/redact.ts'
 import type { ReplicaService, ReplicaStatusInit } from '../../generated/keelson/replica.ts'
 import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'

@@ -11,7 +11,7 @@
  */
 
 import { assertCount } from '../../base/bookkeeping.ts'
-import { hasReason, RequestError } from '../../base/errors.ts'
+import { hasReason, RequestError } from '../../rules/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {

@@ -13,7 +13,7 @@
 import { createHash } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import { openEnd } from '../../base/bytes.ts'
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import { goSort } from '../../base/go-sort.ts'
 import { type Permission, PermissionType, Role, User } from '../../generated/authpb/auth.ts'
 import type { AuthUserAddRequest, AuthUserChangePasswordRequest } from '../../generated/etcdserverpb/auth.ts'

@@ -15,7 +15,7 @@ import {
   timingSafeEqual,
   verify as verifyWith,
 } from 'node:crypto'
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Caller } from './auth-store.ts'
 import type { Login, Now, TokenProvider } from './tokens.ts'
 

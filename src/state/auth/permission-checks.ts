@@ -5,7 +5,7 @@
  * The reason for a denial depends only on the caller, never on the key. So the caller is resolved once, to its grants, and
  * the rest is a predicate on the request. Without authentication, and for root, the request is not read at all.
  */
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../mvcc/types/requests.ts'
 import type { AuthStore, Caller } from './auth-store.ts'
 import { Grants } from './grants.ts'

@@ -6,7 +6,7 @@
 import type { Command } from '../../generated/keelson/raft.ts'
 import type { AuthStore } from './auth-store.ts'
 
-/** The error text in `base/errors.ts` repeats this value. */
+/** The error text in `rules/errors.ts` repeats this value. */
 export const maxAuthRowBytes = 16 << 20
 
 /** True if the grant in `request` would make its user or role exceed the limit. */

@@ -4,7 +4,7 @@
  * There are two kinds. A simple token is a random string that every member stores (`simple-tokens.ts`). A JWT is signed
  * and self-contained (`jwt-tokens.ts`). Time and randomness are injected.
  */
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Caller } from './auth-store.ts'
 
 export interface Now {

@@ -6,7 +6,7 @@
  * only the proposer runs it (`--strict-reconfig-check`).
  */
 
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 

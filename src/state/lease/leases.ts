@@ -12,7 +12,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import { stringHeapBytes } from '../../base/string-size.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'

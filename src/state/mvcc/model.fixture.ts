@@ -2,7 +2,7 @@
 
 import { defined } from '../../base/assert.ts'
 import { inRange, keyRange } from '../../base/bytes.ts'
-import type { Reason } from '../../base/errors.ts'
+import type { Reason } from '../../rules/errors.ts'
 import { emptyValue, type KeyValue } from './types/key-value.ts'
 import type {
   Compare,

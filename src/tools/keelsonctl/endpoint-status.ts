@@ -1,5 +1,5 @@
 import { hexId } from '../../base/bytes.ts'
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 import { formatByteSize, roundToEven } from '../../base/format-size.ts'
 import { DialError, isTransient } from '../../client/errors.ts'
 import type { Client, StatusResponse } from '../../client/index.ts'

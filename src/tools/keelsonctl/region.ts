@@ -1,6 +1,6 @@
 /** The `region` commands: `list`, `add`, `promote` and `remove`. */
 
-import { Code } from '../../base/errors.ts'
+import { Code } from '../../rules/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import { type Region, type RegionsResponse, RegionsService } from '../../generated/keelson/region_admin.ts'
 import { badArguments, ExitCode, Failure } from '../../platform/command-line/failure.ts'

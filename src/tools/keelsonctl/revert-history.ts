@@ -10,9 +10,9 @@
  *    the member forecasts that its writes could compact the revision.
  */
 import { errorMessage } from '../../base/error-message.ts'
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 import { isLockKey } from '../../base/lock-key.ts'
-import { describeRevertHazard } from '../../base/revert-hazard.ts'
+import { describeRevertHazard } from '../../rules/revert-hazard.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type EditResponse, ExplorerService, type RevertInit } from '../../generated/keelson/explorer.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'

@@ -1,4 +1,4 @@
-import { RequestError } from '../../base/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { storeHelp } from '../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import { integer } from '../../platform/command-line/flags.ts'

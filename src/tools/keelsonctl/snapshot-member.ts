@@ -5,7 +5,7 @@
  * member has them all. Unlike a read of a key, that call depends neither on a standby's source nor on a fence.
  */
 import { toError } from '../../base/error-message.ts'
-import { Code, hasReason } from '../../base/errors.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import { AbortScope, abortable } from '../../client/background.ts'
 import { codeOf, DialError, isTransient } from '../../client/errors.ts'
 import { Client } from '../../client/index.ts'

@@ -5,7 +5,7 @@
  * warning: after a disaster the standby has the best copy, and its backups must not fail.
  */
 import { errorMessage } from '../../base/error-message.ts'
-import { Code, hasReason } from '../../base/errors.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import { formatTime } from '../../base/human-time.ts'
 import { codeOf } from '../../client/errors.ts'
 import type { Client } from '../../client/index.ts'

@@ -1,6 +1,6 @@
 /** The sources of `snapshot save`: a member, or a data directory. */
 import { errorMessage, toError } from '../../base/error-message.ts'
-import { hasReason } from '../../base/errors.ts'
+import { hasReason } from '../../rules/errors.ts'
 import { DialError, isTransient, SnapshotDamaged } from '../../client/errors.ts'
 import { snapshotFileChunks } from '../../operations/backup/snapshot-store.ts'
 import { type SnapshotSource, StepFailure } from '../../operations/retention/save-snapshot.ts'

@@ -1,6 +1,6 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
 import { keyToBytes } from '../../base/bytes.ts'
-import { errorTable } from '../../base/errors.ts'
+import { errorTable } from '../../rules/errors.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../generated/keelson/explorer.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'

@@ -1,6 +1,6 @@
 /** Metrics of `keelson grpc-proxy` itself: the same gRPC call metrics as a member has, and watch coalescing counts. */
 
-import { codeNames } from '../../base/errors.ts'
+import { codeNames } from '../../rules/errors.ts'
 import { services } from '../../generated/services.ts'
 import { GrpcMethodCells, streamType } from '../../platform/telemetry/grpc-metrics.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'

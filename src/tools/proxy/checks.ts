@@ -1,7 +1,7 @@
 /** Health checks of the cluster through this proxy. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { type Reason, RequestError } from '../../base/errors.ts'
+import { type Reason, RequestError } from '../../rules/errors.ts'
 import type { Client } from '../../client/client.ts'
 
 const readTimeoutMs = 1_000

@@ -1,7 +1,7 @@
 /** Forwards calls to a member with the caller's token and deadline, and returns the member's response. */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, hasReason, RequestError } from '../../base/errors.ts'
+import { Code, hasReason, RequestError } from '../../rules/errors.ts'
 import { callError, isInterruption, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
 import type { CallOptions } from '../../client/options.ts'
 import { recoveryOf } from '../../client/retry.ts'

@@ -5,7 +5,7 @@
  * A lease is renewed only when a client requests it: the proxy must not keep a lease alive after its owner is gone.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, RequestError } from '../../base/errors.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { callError, codeOf } from '../../client/errors.ts'
 import { retryDelayMs } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'

@@ -1,5 +1,5 @@
 /** Compensates for the bugs of etcd 3.7 that Keelson does not have, so that everything else can still be compared. */
-import { errorTable } from '../../../src/base/errors.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import { type Permission, PermissionType } from '../../../src/generated/authpb/auth.ts'
 import {
   AuthRoleGrantPermissionRequest,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Code } from '../../../src/base/errors.ts'
+import { Code } from '../../../src/rules/errors.ts'
 import { Client } from '../../../src/client/index.ts'
 import {
   ChangeAction,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Code } from '../../../src/base/errors.ts'
+import { Code } from '../../../src/rules/errors.ts'
 import { AuthorKind, Client, compare, op } from '../../../src/client/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'

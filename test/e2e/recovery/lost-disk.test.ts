@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFile, rm } from 'node:fs/promises'
 import { test } from 'node:test'
-import { describeReplacement } from '../../../src/base/replacement-advice.ts'
+import { describeReplacement } from '../../../src/rules/replacement-advice.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'

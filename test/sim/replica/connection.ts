@@ -1,6 +1,6 @@
 /** A simulated gRPC connection from a replica's member to one process of the remote cluster. */
 
-import { Code, RequestError } from '../../../src/base/errors.ts'
+import { Code, RequestError } from '../../../src/rules/errors.ts'
 import { callError, RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../src/generated/runtime/service.ts'
 import type { CallOptions, Connection, Stream } from '../../../src/operations/follower/connection.ts'

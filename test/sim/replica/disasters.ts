@@ -1,6 +1,6 @@
 /** Scenarios in which the source or the link to it misbehaves for long. */
 import { defined } from '../../../src/base/assert.ts'
-import { errorTable } from '../../../src/base/errors.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, ReplicaService } from '../../../src/generated/keelson/replica.ts'
 import { within } from '../cluster/checks/recovery.ts'

@@ -1,5 +1,5 @@
 /** A cluster's users, roles and quotas without a member: the real auth store, and a map of quotas. */
-import { RequestError } from '../../../src/base/errors.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import type { QuotaLimits } from '../../../src/generated/keelson/quota.ts'
 import { Command, type CommandInit } from '../../../src/generated/keelson/raft.ts'
 import type { AccessState } from '../../../src/operations/access/state.ts'

@@ -3,7 +3,7 @@
  * and calls that record their outcome. The `.fixture` suffix keeps this file out of the build.
  */
 
-import { RequestError } from '../../../src/base/errors.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import type {
   ClusterPort,
   CommandRequest,

@@ -1,6 +1,6 @@
 /** A scriptable gRPC server for the client's tests. */
 import * as grpc from '@grpc/grpc-js'
-import { type Reason, RequestError } from '../../../src/base/errors.ts'
+import { type Reason, RequestError } from '../../../src/rules/errors.ts'
 import { RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf } from '../../../src/generated/runtime/service.ts'
 

@@ -4,7 +4,7 @@
  * connection closes.
  */
 import assert from 'node:assert/strict'
-import { RequestError } from '../../../src/base/errors.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import { KvService, PutRequest, RangeRequest } from '../../../src/generated/etcdserverpb/kv.ts'
 import { WatchRequest, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { type CallInterceptor, type HostedService, hostService } from '../../../src/protocols/api/calls/service.ts'

@@ -3,7 +3,7 @@
  * chunks. Some writes are followed by a compaction at their own revision, which races with those transfers.
  */
 import assert from 'node:assert/strict'
-import { errorTable } from '../../../src/base/errors.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import type { RangeStreamResponse } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { Event, KeyValue } from '../../../src/generated/mvccpb/kv.ts'

@@ -1,6 +1,6 @@
 /** Decides what a pass of the access keeper records and changes. It performs no I/O. */
 import { assert } from '../../../base/assert.ts'
-import { restoreHoldRole } from '../../../base/reserved-roles.ts'
+import { restoreHoldRole } from '../../../rules/reserved-roles.ts'
 import type { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
 import { QuotaLimits } from '../../../generated/keelson/quota.ts'
 import type { Change } from '../../../operations/access/change.ts'

@@ -1,5 +1,5 @@
 /** Reports how the cluster began: what it was restored from, or that it started empty. */
-import { describeOrigin } from '../../../base/describe-origin.ts'
+import { describeOrigin } from '../../../rules/describe-origin.ts'
 import type { Notice, NoticeReason } from '../model/actions.ts'
 import { parseStatus } from '../model/membership-map.ts'
 import type { Observation, ObservedState } from '../model/observed.ts'

@@ -3,7 +3,7 @@
  * cluster internals or can disrupt the cluster. Proposals and key reads are authorized in the layers below the
  * services.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { AlarmAction, type MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Call, Freshness, Identity, MemberPort, RequiredPermission } from './member-port.ts'
 import type { Handlers } from './service.ts'

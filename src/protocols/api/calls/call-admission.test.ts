@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, FakeTimers, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { KvService, RangeRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'

@@ -11,8 +11,8 @@
  * one, and long-lived streams are closed when the member stops.
  */
 import { isUtf8 } from 'node:buffer'
-import { RequestError } from '../../../base/errors.ts'
-import { rpcTable } from '../../../base/rpc-table.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
 import type { MemberPort } from './member-port.ts'

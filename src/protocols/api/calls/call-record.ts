@@ -4,7 +4,7 @@
  * The native gRPC host implements the record on the object that it has for each call anyway. The other hosts wrap their
  * services with `recorded.ts`.
  */
-import type { Code } from '../../../base/errors.ts'
+import type { Code } from '../../../rules/errors.ts'
 import type { CallOrigin, Client } from '../../../resources/clients.ts'
 import type { Call } from './member-port.ts'
 import type { Failure } from './service.ts'

@@ -7,7 +7,7 @@
  *
  * A client with a fixed token, or without credentials, comes back with the same token, and then gets the rejection.
  */
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { readToken } from '../../../resources/clients.ts'
 import type { Call } from './member-port.ts'
 import { isGoClient } from './outage.ts'

@@ -6,7 +6,7 @@
  * them. Infrequent operations return promises.
  */
 
-import type { RequestError } from '../../../base/errors.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { EditGrowth } from '../../../generated/keelson/explorer.ts'

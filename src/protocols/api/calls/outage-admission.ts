@@ -1,5 +1,5 @@
-import { RequestError } from '../../../base/errors.ts'
-import { rpcTable } from '../../../base/rpc-table.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeCall, FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import { KvService, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'

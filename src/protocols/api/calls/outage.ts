@@ -9,8 +9,8 @@
  * after any error, and its watch stream after any `Unavailable` except `NoLeader`. It retries no other stream.
  */
 
-import { RequestError } from '../../../base/errors.ts'
-import { rpcTable } from '../../../base/rpc-table.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import { type AuthenticateRequest, AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'

@@ -1,5 +1,5 @@
 /** The member operations that health checks use. */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { RangeRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Alarm, Call, MemberPort } from './member-port.ts'
 import type { Timers } from './service.ts'

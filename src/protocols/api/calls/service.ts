@@ -8,7 +8,7 @@
  */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorStack } from '../../../base/error-message.ts'
-import { Code, RequestError } from '../../../base/errors.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
 import type {
   MethodDefinition,
   RequestOf,

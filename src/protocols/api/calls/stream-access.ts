@@ -22,7 +22,7 @@
  * A member that catches up by a snapshot sees only the result of several changes. A stream there continues if its access
  * was taken away and fully restored in between, as by recreating a certificate's user.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { AccessChange } from '../../../resources/access-changes.ts'
 import { readToken } from '../../../resources/clients.ts'
 import type { KeyRange, WatchedRange } from '../../../state/mvcc/watch/watch-stream.ts'

@@ -6,7 +6,7 @@
  */
 
 import { toError } from '../../../base/error-message.ts'
-import { Code, codeNames } from '../../../base/errors.ts'
+import { Code, codeNames } from '../../../rules/errors.ts'
 import { DelegatingCall } from './inner-call.ts'
 import type { Call } from './member-port.ts'
 import type { BidiStream, HostedMethod, HostedService, ResponseStream, UnaryCall } from './service.ts'

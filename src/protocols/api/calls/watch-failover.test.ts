@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeStream, FakeTimers, fakeMemberPort, noopObserver } from '../../../../test/support/fakes/api.ts'
 import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
-import { errorTable } from '../../../base/errors.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import {
   type WatchCreateRequestInit as Create,

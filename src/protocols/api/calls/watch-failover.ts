@@ -10,7 +10,7 @@
  * The client may have no other endpoint. A watch that comes back is therefore served until the next round, and is most
  * likely open when the member catches up. A watch that stayed rejected would miss every compaction during the outage.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { MemberPort } from './member-port.ts'
 import { isGoClient, isWorthLeaving } from './outage.ts'
 import type { ResponseStream, Timer, Timers } from './service.ts'

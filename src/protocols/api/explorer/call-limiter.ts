@@ -2,7 +2,7 @@
  * Limits concurrent Explorer calls. A user without the root role may use half of a limit, so other users can still
  * work. All such users together may use three quarters, so an administrator can always investigate.
  */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { failure } from '../calls/service.ts'
 
 /** The number of calls in progress, keyed by their row in the member's `limits` table. `surveys` is all calls except Search. */

@@ -1,7 +1,7 @@
 /** Handles one call to the Explorer service (proto/keelson/explorer.proto). */
 
-import { Code, RequestError } from '../../../base/errors.ts'
-import { exactErrorMs } from '../../../base/revision-time.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
+import { exactErrorMs } from '../../../rules/revision-time.ts'
 import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type * as Wire from '../../../generated/keelson/explorer.ts'
 import { listChanges } from '../../../state/mvcc/explore/changes.ts'

@@ -6,7 +6,7 @@
  * are too many samples, old neighbors are merged, and the merged sample has the period of both. Precision therefore
  * decreases in proportion to age, and every estimate states its error.
  */
-import { exactErrorMs } from '../../../base/revision-time.ts'
+import { exactErrorMs } from '../../../rules/revision-time.ts'
 
 export interface RevisionSample {
   readonly revision: number

@@ -2,7 +2,7 @@
  * Runs a search: scans in slices, matches each batch and streams the hits. The total output is bounded, so the search
  * never waits for the client.
  */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import {
   type SearchMatchInit,

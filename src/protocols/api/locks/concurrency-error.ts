@@ -2,7 +2,7 @@
  * Error mapping for the Lock and Election services. etcd implements them with an in-process client whose errors lose
  * their status, so clients get the original message with the code Unknown.
  */
-import { Code, type Reason, RequestError } from '../../../base/errors.ts'
+import { Code, type Reason, RequestError } from '../../../rules/errors.ts'
 import { failure, type UnaryCall } from '../calls/service.ts'
 
 /**

@@ -2,7 +2,7 @@
  * The Election service (v3electionpb). The client at the head of the queue for a name is the leader, and its key holds
  * the value that the leader has proclaimed.
  */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
 import type {
   CampaignRequest,

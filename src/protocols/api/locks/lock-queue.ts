@@ -14,7 +14,7 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { prefixEnd } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { ResponseHeaderInit } from '../../../generated/etcdserverpb/header.ts'
 import {
   type KvService,

@@ -1,5 +1,5 @@
 /** The Lock service (v3lockpb). The client at the head of the queue for a name holds the lock while its key exists. */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { DeleteRangeRequest, type KvService } from '../../../generated/etcdserverpb/kv.ts'
 import type { LockService } from '../../../generated/v3lockpb/v3lock.ts'
 import { callHandler } from '../calls/inner-call.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as settle } from 'node:timers/promises'
 import { FakeCall, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { kvHandlers } from '../services/kv.ts'
 import { QueueCleanup } from './queue-cleanup.ts'
 

@@ -12,7 +12,7 @@
  *
  * etcd claims no keys, and may be the source of a replica. A replica therefore deletes a key only at the time of the failure.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { KvService, RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
 import { callHandler } from '../calls/inner-call.ts'
 import type { MemberPort } from '../calls/member-port.ts'

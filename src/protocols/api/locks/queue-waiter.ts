@@ -1,4 +1,4 @@
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 import type { Call } from '../calls/member-port.ts'
 import type { Timers } from '../calls/service.ts'

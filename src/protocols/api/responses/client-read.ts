@@ -1,5 +1,5 @@
 /** Ties one read to its client's turns and memory. The memory is reserved until `release` is called. */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Client } from '../../../resources/clients.ts'
 import { type MemoryUse, type Reservation, smallBytes } from '../../../resources/memory-pool.ts'
 import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'

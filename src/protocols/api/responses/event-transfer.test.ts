@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
 import { putOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
-import { errorTable } from '../../../base/errors.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import {
   type WatchCreateRequestInit,
   WatchRequest,

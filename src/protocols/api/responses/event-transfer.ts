@@ -6,7 +6,7 @@
  * A host without `writeInParts` needs each message whole, so the memory for the whole message is reserved first.
  */
 import { assert } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { WatchResponse, type WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
 import { type Event, EventType, KeyValue } from '../../../generated/mvccpb/kv.ts'
 import type { Resources } from '../../../resources/resources.ts'

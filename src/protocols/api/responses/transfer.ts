@@ -11,7 +11,7 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { assertCount, assertQueue } from '../../../base/bookkeeping.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { smallBytes } from '../../../resources/memory-pool.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
 import type { RowBatch, RowPlan } from '../../../state/mvcc/types/row-plan.ts'

@@ -2,7 +2,7 @@
  * The Auth service: users, roles, permissions and password authentication. Changes go through the Raft log. Queries are
  * linearizable reads of local state.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type {
   AuthService,
   AuthUserAddRequest,

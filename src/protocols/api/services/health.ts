@@ -1,5 +1,5 @@
 /** The standard health service (grpc.health.v1). It reports on the whole member under the service name ''. */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import {
   type HealthCheckResponseInit,
   type HealthService,

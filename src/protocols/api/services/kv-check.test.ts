@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import {
   DeleteRangeRequest,
   PutRequest,

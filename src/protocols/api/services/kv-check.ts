@@ -1,5 +1,5 @@
 /** Validates KV requests before anything is read or written. Each function returns the first error, in etcd's order. */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import {
   type DeleteRangeRequest,
   type PutRequest,

@@ -8,7 +8,7 @@ import {
   type Overrides,
 } from '../../../../test/support/fakes/api.ts'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import {
   PutRequest,
   RangeRequest,

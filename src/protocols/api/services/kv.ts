@@ -6,7 +6,7 @@
  */
 
 import { unreachable } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type {
   DeleteRangeResponseInit,
   KvService,

@@ -3,7 +3,7 @@
  * member that tracks lease expiry) handles them alone. They report a missing lease in the response, not as an error.
  */
 import { assert } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponseInit,

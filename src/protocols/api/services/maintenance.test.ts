@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import {
   AlarmRequest,
   DowngradeRequest,

@@ -1,7 +1,7 @@
 /** The Maintenance service: status, alarms, hashes, defragmentation, snapshots, leadership transfer and downgrades. */
 
 import { createHash } from 'node:crypto'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type {
   AlarmRequest,
   MaintenanceService,

@@ -2,7 +2,7 @@
  * gRPC server reflection, which lets tools such as grpcurl list the services and fetch their definitions. It reveals
  * nothing beyond the source code, so like the health service it needs no authentication.
  */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { fileDescriptors } from '../../../generated/descriptors.ts'
 import {
   type ServerReflectionRequest,

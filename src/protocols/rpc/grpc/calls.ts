@@ -2,7 +2,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { CallRecord } from '../../api/calls/call-record.ts'
 import {
   type BidiStream,

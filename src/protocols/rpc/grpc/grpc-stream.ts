@@ -6,7 +6,7 @@
 import { gunzipSync } from 'node:zlib'
 import { assertCount } from '../../../base/bookkeeping.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code, errorTable } from '../../../base/errors.ts'
+import { Code, errorTable } from '../../../rules/errors.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { Client } from '../../../resources/clients.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'

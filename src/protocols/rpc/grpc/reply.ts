@@ -7,7 +7,7 @@
  * Both header blocks are the same few bytes every time.
  */
 
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { MessageTooLong, messageBytesMax } from '../../../generated/runtime/codec.ts'
 import { type Failure, failure } from '../../api/calls/service.ts'
 import { Flag, FrameType, frameHeaderBytes, writeUint32 } from '../http2/frames.ts'

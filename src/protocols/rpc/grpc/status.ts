@@ -3,7 +3,7 @@
  * messages.
  */
 import { assert } from '../../../base/assert.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { SentField } from '../http2/hpack-encoder.ts'
 
 const contentType: SentField = { name: 'content-type', value: 'application/grpc', indexed: true }

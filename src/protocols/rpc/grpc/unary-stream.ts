@@ -1,7 +1,7 @@
 /** Unary calls: one request and one response. A large response is encoded in chunks as the client reads it. */
 
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { freeBuffer } from '../../../base/free-buffer.ts'
 import type { CallOutcome, CallRecord } from '../../api/calls/call-record.ts'
 import type { Blocked } from '../../api/calls/service.ts'

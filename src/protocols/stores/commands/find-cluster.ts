@@ -8,7 +8,7 @@ import { mkdir, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
-import { errorTable } from '../../../base/errors.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { createLogger } from '../../../platform/telemetry/log.ts'
 import { StoreUsageError } from './store-command.ts'
 

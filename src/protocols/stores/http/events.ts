@@ -6,7 +6,7 @@
  */
 
 import { prefixEnd } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import {
   WatchRequest,

@@ -3,7 +3,7 @@
  * same keys.
  */
 import { BrokenInvariant, throwToProcess } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { recordedServices } from '../../api/calls/recorded.ts'
 import type { PlainApi } from '../../http/handler.ts'
 import type { Dialect, DialectOptions, Route } from './dialect.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { RpcError } from './request-context.ts'
 
 test('a cluster that does not respond in time gives a 503, whatever the request', () => {

@@ -3,7 +3,7 @@
  * apply.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Code, RequestError } from '../../../base/errors.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'

@@ -4,7 +4,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { services } from '../../../generated/services.ts'
 import { realClock } from '../../../platform/io/clock.ts'

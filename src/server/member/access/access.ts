@@ -14,7 +14,7 @@
 
 import { randomInt } from 'node:crypto'
 import { defined } from '../../../base/assert.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import { hasLowerCost } from '../../../platform/io/bcrypt.ts'
 import type { Clock } from '../../../platform/io/clock.ts'

@@ -16,7 +16,7 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'

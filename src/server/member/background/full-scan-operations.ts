@@ -2,7 +2,7 @@
  * Operations that read a member's entire state: hashing, defragmentation and backups. They are timed and counted while
  * they run.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { MaintenancePort } from '../../../protocols/api/calls/member-port.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import { defined } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { errorCode, type Files, readFreeBytes } from '../../../platform/io/files.ts'

@@ -1,5 +1,5 @@
 /** The conditions that a member can be in, and what each permits. Every "may this member ...?" is decided here. */
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 
 export interface Permits {
   /** Votes, campaigns, and appends to its log. Once Raft runs, the loop drops that work without it, so only a reopen may restore it. */

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { CallHandlers, CallName } from '../../../consensus/peer/calls.ts'
 import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 import type { StateMachine } from '../state/state-machine.ts'

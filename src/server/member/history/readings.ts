@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { ResponseOf } from '../../../consensus/peer/calls.ts'
 import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash/hash-page.ts'
 import {

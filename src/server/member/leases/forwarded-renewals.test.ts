@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { ForwardedRenewals, handleRenewalBatch } from './forwarded-renewals.ts'
 
 /** Leases up to 99 have their id as TTL in seconds, leases up to 199 have expired, and the rest do not exist. */

@@ -6,7 +6,7 @@
 
 import { defined } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import type { Renewal } from '../../../consensus/peer/call-messages.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import type { Access } from '../access/access.ts'

@@ -14,7 +14,7 @@
  */
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import { type CommandRequest, toPromise } from '../../../protocols/api/calls/member-port.ts'

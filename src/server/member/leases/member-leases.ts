@@ -1,4 +1,4 @@
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'

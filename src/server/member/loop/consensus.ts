@@ -23,7 +23,7 @@
 
 import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { lastOf } from '../../../base/last-of.ts'
 import type { ConfChange } from '../../../consensus/raft/conf-state.ts'
 import { totalDataBytes } from '../../../consensus/raft/entry.ts'

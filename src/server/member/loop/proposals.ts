@@ -26,7 +26,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import type { RequestError } from '../../../base/errors.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import { Slab } from '../../../base/slab.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'

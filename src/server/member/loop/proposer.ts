@@ -3,7 +3,7 @@
  * loop iteration, resends those that may be lost, and fails timed-out writes with etcd's errors.
  */
 
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { DropReason, Role } from '../../../consensus/raft/ready.ts'
 import type { CommandHeader } from '../../../generated/keelson/raft.ts'

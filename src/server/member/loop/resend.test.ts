@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeCall } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { CommitTimes } from './commit-times.ts'
 import type { ConsensusOptions } from './consensus-options.ts'
 import { Proposals } from './proposals.ts'

@@ -9,7 +9,7 @@
  */
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'

@@ -1,7 +1,7 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
 
 import { hexId } from '../../../base/bytes.ts'
-import { type Reason, throwIfFailed } from '../../../base/errors.ts'
+import { type Reason, throwIfFailed } from '../../../rules/errors.ts'
 import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
 import type { Call, ClusterPort, MemberInfo } from '../../../protocols/api/calls/member-port.ts'

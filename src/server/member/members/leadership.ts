@@ -1,7 +1,7 @@
 /** Transfers leadership, forwards calls to the leader, and waits for leader changes. */
 
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import {
   type CallOf,
   isRelayed,

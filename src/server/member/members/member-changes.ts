@@ -11,7 +11,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../base/errors.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
 import type { ProposeResult } from '../../../consensus/raft/ready.ts'

@@ -4,7 +4,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { RequestOf } from '../../../consensus/peer/calls.ts'
 import type { Timer } from '../../../platform/io/clock.ts'
 import type { SlowCause } from '../condition/transitions.ts'

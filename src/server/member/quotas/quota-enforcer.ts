@@ -1,6 +1,6 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { formatKey } from '../../../base/format-key.ts'
-import { formatRetryAdvice } from '../../../base/write-rate.ts'
+import { formatRetryAdvice } from '../../../rules/write-rate.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { Excess } from '../../../state/mvcc/types/requests.ts'

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { AuthRoleGrantPermissionRequest } from '../../../generated/etcdserverpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { PermissionType } from '../../../generated/authpb/auth.ts'
 import { AuthStore } from '../../../state/auth/auth-store.ts'
 import { defaultLevel } from '../../../state/cluster/protocol-level.ts'

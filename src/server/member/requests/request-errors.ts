@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 
 /** Rethrows any error that is not an expected failure of a request. */

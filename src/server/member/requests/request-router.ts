@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/calls/member-port.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'

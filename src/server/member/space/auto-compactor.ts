@@ -9,7 +9,7 @@
  * Every member samples but only the leader compacts, so a leader change causes no delay. A revision that the previous
  * leader already compacted counts as success.
  */
-import type { RequestError } from '../../../base/errors.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { Timer } from '../../../platform/io/clock.ts'
 import { RevisionSamples, type RevisionSamplesOptions } from './revision-samples.ts'
 

@@ -1,5 +1,5 @@
 /** The peer calls of `--compact-to-fit`. */
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { PeerCaller } from '../../../consensus/peer/calls.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import type { FitCompaction } from './fit-plan.ts'

@@ -14,7 +14,7 @@
  * A new leader needs nothing from its predecessor, because each plan is made from the store alone.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
 import { countsAsNew } from '../../../state/cluster/fit-settings.ts'

@@ -1,4 +1,4 @@
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { HistoryHoldsMemory, rangeTooLargeError } from '../../../resources/memory-shortage.ts'

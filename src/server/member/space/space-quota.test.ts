@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'

@@ -6,8 +6,8 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { errorTable, hasReason } from '../../../base/errors.ts'
-import { formatMemberAddCommand } from '../../../base/member-add-command.ts'
+import { errorTable, hasReason } from '../../../rules/errors.ts'
+import { formatMemberAddCommand } from '../../../rules/member-add-command.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
 import { sendCall } from '../../../consensus/peer/calls.ts'
 import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'

@@ -1,4 +1,4 @@
-import type { RequestError } from '../../../base/errors.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Excess } from '../../../state/mvcc/types/requests.ts'

@@ -1,4 +1,4 @@
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { UserChange } from './command-table.ts'

@@ -1,6 +1,6 @@
 import { unreachable } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { ConfChangeSingle } from '../../../consensus/raft/conf-state.ts'
 import type { ClusterMemberAttrSetRequest, MemberChange } from '../../../generated/keelson/raft.ts'
 import { hasMissedDirectory, mergeDirectories } from '../../../state/cluster/directories.ts'

@@ -4,7 +4,7 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import {
   type LargeRevision,
   ReplicaPhase,

@@ -13,7 +13,7 @@
  */
 
 import { assert } from '../../../base/assert.ts'
-import { type Reason, RequestError } from '../../../base/errors.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { decodeConfChange, MalformedConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { type ConfState, isConfChangeV1, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'

@@ -2,7 +2,7 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { shape } from '../../../base/shape.ts'
 import {
   type CallHandler,

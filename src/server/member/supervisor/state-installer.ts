@@ -11,7 +11,7 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { hasLostRows } from '../../../storage/engine/damage.ts'
 import type { Markers } from '../condition/markers.ts'
 import { mayDiffer, type Verdict } from '../condition/transitions.ts'

@@ -9,7 +9,7 @@
  */
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'

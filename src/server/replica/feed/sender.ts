@@ -7,7 +7,7 @@
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
 import { openEnd } from '../../../base/bytes.ts'
-import { Code, hasReason } from '../../../base/errors.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { KvService, type TxnRequestInit, type TxnResponse } from '../../../generated/etcdserverpb/kv.ts'

@@ -4,7 +4,7 @@
  * a lease only once it has no keys.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { forEachLimited } from '../../../operations/follower/tasks.ts'

@@ -3,7 +3,7 @@
  * replica keep working. Permissions are still checked here.
  */
 
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { RpcError } from '../../../client/errors.ts'
 import { NotSent } from '../../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'

@@ -1,6 +1,6 @@
 /** Asks the source about its `--compact-to-fit`. A replica's own flags and limits say nothing about the source's. */
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ExplorerService } from '../../../generated/keelson/explorer.ts'

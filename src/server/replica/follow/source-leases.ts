@@ -2,7 +2,7 @@
  * Renews leases at the source. Followers forward renewals to their leader as usual, so the source sees one keep-alive
  * stream.
  */
-import { hasReason, RequestError } from '../../../base/errors.ts'
+import { hasReason, RequestError } from '../../../rules/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'

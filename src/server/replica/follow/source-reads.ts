@@ -4,7 +4,7 @@
  * wait and share the next request.
  */
 
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'

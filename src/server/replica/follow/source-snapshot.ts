@@ -5,7 +5,7 @@
 
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaPhase, ReplicaState } from '../../../generated/keelson/replica.ts'

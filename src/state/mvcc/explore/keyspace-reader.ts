@@ -8,7 +8,7 @@
  * reserved for client requests.
  */
 import { keyRange, openEnd, prefixEnd } from '../../../base/bytes.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, newestRecord, notFound } from '../index/key-index.ts'
 import type { KeySpan } from '../index/key-tree.ts'

@@ -5,7 +5,7 @@
  * A page covers only the rows that a client can read, so it does not depend on how far a compaction has progressed.
  */
 import { crc32c } from '../../../base/crc32c.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { parseRevisionKey, revisionKey } from '../../../storage/engine/keyspace.ts'
 import { notFound } from '../index/key-index.ts'
 import type { StoreState } from '../state/state.ts'

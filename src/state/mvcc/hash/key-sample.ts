@@ -3,7 +3,7 @@
  * can read, so it depends on neither compaction nor the way in which a store received its rows.
  */
 import { createHash, type Hash } from 'node:crypto'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import type { Engine, Row, ScanOptions } from '../../../storage/engine/engine.ts'
 import { parseRevisionKey, revisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'

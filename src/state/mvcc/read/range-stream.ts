@@ -8,7 +8,7 @@
  * Each chunk is a plan of its own, with one batch. The revision is not pinned between them,
  * so a slow client cannot delay a compaction.
  */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { LoadedRows, type StoreState } from '../state/state.ts'
 import { placeholderKv } from '../types/key-value.ts'
 import type { RangeResult, ReadControl } from '../types/requests.ts'

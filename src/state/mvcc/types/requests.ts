@@ -2,7 +2,7 @@
  * The store's requests and results, as structural types. The generated `etcdserverpb` messages satisfy the request
  * types, and results hold the data needed to build a response. See `proto/` for the meaning of each field.
  */
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { KeyValue } from './key-value.ts'
 import type { RowPlan } from './row-plan.ts'
 

@@ -3,7 +3,7 @@
  * was valid.
  */
 
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'
 

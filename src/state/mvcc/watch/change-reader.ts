@@ -3,7 +3,7 @@
  * KiB, each of which can be encoded and sent in under a millisecond.
  */
 import { defined } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { parseRevisionKey, revisionKey, revisionRange } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, notFound } from '../index/key-index.ts'
 import { offHeapKeyBytesMax } from '../index/key-store.ts'

@@ -1,6 +1,6 @@
 /** Plans the events of a large watch message, so that a stream holds only their positions. Watchers of the same events share the work. */
 import { assert, defined } from '../../../base/assert.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { revisionKeyBytes } from '../../../storage/engine/keyspace.ts'
 import { type KeyIndex, notFound } from '../index/key-index.ts'
 import { skipUnchanged } from '../index/key-tree.ts'

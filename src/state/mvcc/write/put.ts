@@ -1,6 +1,6 @@
 /** Validates a put and determines the value and lease to write. */
 import { defined } from '../../../base/assert.ts'
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { LoadedRows, StoreState } from '../state/state.ts'
 import type { PutRequest, RowRef } from '../types/requests.ts'
 

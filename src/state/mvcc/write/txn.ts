@@ -13,7 +13,7 @@
  * writes is known only afterwards, so they run with an undo log and are rolled back if they exceed a limit.
  */
 import { assert, defined } from '../../../base/assert.ts'
-import type { Reason } from '../../../base/errors.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { OperationContext } from '../state/state.ts'
 import {
   type OpResult,

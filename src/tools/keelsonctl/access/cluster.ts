@@ -1,5 +1,5 @@
 /** Reads and changes a cluster's users, roles and quotas through the client API, which etcd also has apart from quotas. */
-import { Code, hasReason } from '../../../base/errors.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'

@@ -1,5 +1,5 @@
 /** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { formatName } from '../../../base/format-key.ts'
 import { type Change, describeChange } from '../../../operations/access/change.ts'
 import type { AccessPlan } from '../../../operations/access/plan.ts'

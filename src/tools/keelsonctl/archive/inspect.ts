@@ -1,6 +1,6 @@
 /** `archive list` and `archive verify`. */
 
-import { describeOrigin } from '../../../base/describe-origin.ts'
+import { describeOrigin } from '../../../rules/describe-origin.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { GenerationExtent } from '../../../operations/archive/chain.ts'

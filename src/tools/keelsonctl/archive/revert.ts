@@ -1,6 +1,6 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { command } from '../shared/command.ts'

@@ -1,5 +1,5 @@
 import { parseTcpAddress } from '../../../base/address.ts'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { bulkWindowBytes } from '../../../operations/follower/connection.ts'

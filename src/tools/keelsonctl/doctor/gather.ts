@@ -1,7 +1,7 @@
 /** Gathers the evidence that `doctor` needs in addition to the cluster view. */
 import { X509Certificate } from 'node:crypto'
 import { causeMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
 import { ReplicaService } from '../../../generated/keelson/replica.ts'

@@ -1,6 +1,6 @@
 /** Runs `doctor --scrub`. */
 import { causeMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'

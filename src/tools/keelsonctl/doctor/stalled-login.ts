@@ -1,6 +1,6 @@
 /** A login needs a quorum, and every other check needs the login. Without it, only the members' metrics can be read. */
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { DialError, isTransient } from '../../../client/errors.ts'
 import type { Client, ClientOptions } from '../../../client/index.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'

@@ -4,7 +4,7 @@
  */
 
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaService, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
 import type { RequestInitOf } from '../../../generated/runtime/service.ts'

@@ -1,6 +1,6 @@
 /** Sends the transactions of a bulk command at the pace that write rate quotas allow. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { retryAtWriteRate } from '../../../base/write-rate.ts'
+import { retryAtWriteRate } from '../../../rules/write-rate.ts'
 import type { Progress } from '../../../platform/command-line/progress.ts'
 import type { Session } from './session.ts'
 

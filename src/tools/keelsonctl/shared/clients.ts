@@ -1,5 +1,5 @@
 /** Helpers for the commands that use the Clients service, which only Keelson members provide. */
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { type Author, AuthorKind, ClientsService, type MissingMember } from '../../../generated/keelson/clients.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { type Json, omitZeroValues } from './json.ts'

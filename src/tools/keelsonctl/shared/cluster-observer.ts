@@ -6,7 +6,7 @@
  */
 
 import { causeMessage } from '../../../base/error-message.ts'
-import { hasReason, type Reason, RequestError } from '../../../base/errors.ts'
+import { hasReason, type Reason, RequestError } from '../../../rules/errors.ts'
 import { isTransient } from '../../../client/errors.ts'
 import type { Client, Member, Members, StatusResponse } from '../../../client/index.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'

@@ -1,6 +1,6 @@
 /** Support for commands that query each endpoint individually. */
 
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { isUnavailable } from '../../../client/errors.ts'
 import { ClusterService, type MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { bool } from '../../../platform/command-line/flags.ts'

@@ -2,9 +2,9 @@
 
 import { isUtf8 } from 'node:buffer'
 import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { findTimeRange } from '../../../base/revision-time.ts'
+import { findTimeRange } from '../../../rules/revision-time.ts'
 import { ChangeAction, type KeyChange, type KeyRevision } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'

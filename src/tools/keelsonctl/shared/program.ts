@@ -1,6 +1,6 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { redactStrayWord, redactText } from '../../../base/redact.ts'
 import { RequestError } from '../../../client/index.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'

@@ -1,5 +1,5 @@
 /** The login with which root inspects a member that has no quorum. An ordinary login is a write, and so times out there. */
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { isTransient } from '../../../client/errors.ts'
 import type { CallOptions, Client } from '../../../client/index.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { RequestError } from '../../../base/errors.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { Compare, KvService, RequestOp, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, KeyChange } from '../../../generated/keelson/explorer.ts'
 import { RevertWriter } from './revert-batches.ts'

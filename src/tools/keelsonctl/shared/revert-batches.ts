@@ -5,9 +5,9 @@
  * round trip, and the deletes the next. If a quota rejects a put, the rest is written in the order of the keys, where deletes
  * can make room.
  */
-import { isQuotaExceeded, type SizeChange, writeWithinQuotas } from '../../../base/edit-order.ts'
+import { isQuotaExceeded, type SizeChange, writeWithinQuotas } from '../../../rules/edit-order.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../base/errors.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { Client } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'

@@ -2,7 +2,7 @@
 
 import { assert } from '../../../base/assert.ts'
 import { openEnd, prefixEnd } from '../../../base/bytes.ts'
-import { Code, hasReason } from '../../../base/errors.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import { type Compare, KvService, type RangeResponse, type RequestOp } from '../../../generated/etcdserverpb/kv.ts'

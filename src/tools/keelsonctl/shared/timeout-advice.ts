@@ -1,5 +1,5 @@
 /** Explains a timeout, whose text from etcd, such as `context deadline exceeded`, names no cause. */
-import { hasReason, type Reason } from '../../../base/errors.ts'
+import { hasReason, type Reason } from '../../../rules/errors.ts'
 import { quoteShellWord } from '../../../base/shell-word.ts'
 import { DialError } from '../../../client/errors.ts'
 import { formatGoDuration } from '../../../platform/command-line/go-values.ts'

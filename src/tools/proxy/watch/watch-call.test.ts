@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeStream, FakeTimers } from '../../../../test/support/fakes/api.ts'
-import { Code } from '../../../base/errors.ts'
+import { Code } from '../../../rules/errors.ts'
 import { Transport } from '../../../client/transport.ts'
 import type { WatchCreateRequestInit, WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
 import { WatchRequest } from '../../../generated/etcdserverpb/watch.ts'

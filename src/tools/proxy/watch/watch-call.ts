@@ -7,7 +7,7 @@
  */
 
 import { openEnd } from '../../../base/bytes.ts'
-import { Code, codeNames, errorTable, hasReason, RequestError } from '../../../base/errors.ts'
+import { Code, codeNames, errorTable, hasReason, RequestError } from '../../../rules/errors.ts'
 import { callError, reasonOf, WatchCanceled } from '../../../client/errors.ts'
 import type { CallOptions } from '../../../client/options.ts'
 import type { Transport } from '../../../client/transport.ts'

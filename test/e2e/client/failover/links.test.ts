@@ -1,7 +1,7 @@
 /** How the client treats slow, congested and dead connections. The members are fakes behind TCP proxies. */
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { RequestError } from '../../../../src/base/errors.ts'
+import { RequestError } from '../../../../src/rules/errors.ts'
 import { Silence } from '../../../../src/client/health.ts'
 import {
   Client,

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { constants, createServer, type Http2Session } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
-import { type Reason, RequestError } from '../../../../src/base/errors.ts'
+import { type Reason, RequestError } from '../../../../src/rules/errors.ts'
 import {
   Client,
   type ClientOptions,

@@ -1,7 +1,7 @@
 /** Locks, elections, caches and logins in the rare situations that a failure leaves behind. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { RequestError } from '../../../../src/base/errors.ts'
+import { RequestError } from '../../../../src/rules/errors.ts'
 import {
   AuthService,
   Client,

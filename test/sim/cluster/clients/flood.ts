@@ -1,5 +1,5 @@
 /** A fault: a burst of writes that overflows small queues. */
-import { errorTable } from '../../../../src/base/errors.ts'
+import { errorTable } from '../../../../src/rules/errors.ts'
 import { inspectQueues } from '../checks/queues.ts'
 import type { FaultContext } from '../faults.ts'
 import { CallFailed, Client, catchCallFailed, kv } from './client.ts'

@@ -1,4 +1,4 @@
-import { type Code, errorTable } from '../../../../src/base/errors.ts'
+import { type Code, errorTable } from '../../../../src/rules/errors.ts'
 import { WatchService } from '../../../../src/generated/etcdserverpb/watch.ts'
 import { CallFailed, type CallOptions, Client, catchCallFailed, lease } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'

@@ -1,6 +1,6 @@
 /** One fault under the load of Go clients, checked against the rules of docs/guides/sick-member.md. */
 import { defined } from '../../../../src/base/assert.ts'
-import { errorTable } from '../../../../src/base/errors.ts'
+import { errorTable } from '../../../../src/rules/errors.ts'
 import { allKeys, CallFailed, type CallOptions, Client, catchCallFailed, kv, lease } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
 import { generatePlan, type Plan, type Profile } from '../plan.ts'

@@ -1,6 +1,6 @@
 /** Edits one key with compare-and-set. On a conflict, both versions are shown and the draft is kept. */
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { errorTable } from '../../../../base/errors.ts'
+import { errorTable } from '../../../../rules/errors.ts'
 import {
   type Bytes,
   encodeText,

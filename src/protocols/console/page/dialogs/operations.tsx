@@ -1,5 +1,5 @@
 /** Dialogs for cluster operations, each explaining its consequences. */
-import { errorTable } from '../../../../base/errors.ts'
+import { errorTable } from '../../../../rules/errors.ts'
 import {
   type ClusterMember,
   type ClusterReplica,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { errorTable, type Reason } from '../../../../base/errors.ts'
+import { errorTable, type Reason } from '../../../../rules/errors.ts'
 import { splitCommands } from './commands.ts'
 import { describeError } from './errors.ts'
 import { checkEnabling } from './root-login.ts'

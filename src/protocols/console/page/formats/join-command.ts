@@ -1,5 +1,5 @@
 /** The command that starts a new member. */
-import { formatMemberAddCommand } from '../../../../base/member-add-command.ts'
+import { formatMemberAddCommand } from '../../../../rules/member-add-command.ts'
 import { quoteShellWord } from '../../../../base/shell-word.ts'
 
 /** Each list of URLs is separated by commas. */

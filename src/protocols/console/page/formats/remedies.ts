@@ -1,5 +1,5 @@
 /** The next step for each of the member's errors that names none. etcd's clients depend on the terse texts. */
-import { errorTable, type Reason } from '../../../../base/errors.ts'
+import { errorTable, type Reason } from '../../../../rules/errors.ts'
 
 const doctor = 'Run keelsonctl doctor to find the cause.'
 const retry = 'Try again in a moment.'

@@ -1,5 +1,5 @@
 /** Converts between revisions and times, using the member's samples. */
-import { findTimeRange } from '../../../../base/revision-time.ts'
+import { findTimeRange } from '../../../../rules/revision-time.ts'
 import type { Timeline } from '../../messages.ts'
 import { formatSeconds, formatTimestamp } from './units.ts'
 

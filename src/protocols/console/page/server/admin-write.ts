@@ -1,5 +1,5 @@
 /** Sends administrative writes, and finds out what became of one whose response was lost. */
-import { errorTable } from '../../../../base/errors.ts'
+import { errorTable } from '../../../../rules/errors.ts'
 import { describeError } from '../formats/errors.ts'
 import { etcdOnce } from './etcd.ts'
 import { isOutcomeUnknown } from './outcome.ts'

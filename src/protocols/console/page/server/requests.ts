@@ -1,5 +1,5 @@
 /** Requests to the member that serves the page, and the current session. */
-import { Code } from '../../../../base/errors.ts'
+import { Code } from '../../../../rules/errors.ts'
 import { type ApiError, pageTokenHeader, routes, type Session, type StreamLine } from '../../messages.ts'
 import { attemptHeader } from '../../write-attempts.ts'
 import { Store } from '../ui/store.ts'

@@ -1,5 +1,5 @@
 /** The step that precedes `--join` where the cluster admits only added members. The server and the console both print it. */
-import { quoteShellWord } from './shell-word.ts'
+import { quoteShellWord } from '../base/shell-word.ts'
 
 /** A learner does not count towards the quorum, so the command is safe for a cluster of one member too. */
 export function formatMemberAddCommand(name: string, peerUrls: readonly string[]): string {

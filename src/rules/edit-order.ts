@@ -1,5 +1,5 @@
 /** Orders the transactions of a large edit, so that a size quota does not block a result that fits. */
-import { errorMessage } from './error-message.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { errorTable } from './errors.ts'
 
 export interface SizeChange {

@@ -2,7 +2,7 @@
  * The refusal of a revert that has no lasting copy of the old values, and whose writes could compact the revision that it reads.
  * `keelsonctl` and the console share it.
  */
-import { quoteShellWord } from './shell-word.ts'
+import { quoteShellWord } from '../base/shell-word.ts'
 
 /** A larger value may exceed the size of a request that `keelsonctl` sends by default. */
 const plainBytesMax = 1.5 * 2 ** 20
