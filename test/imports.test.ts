@@ -70,7 +70,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'state/lease': [engine],
   'state/auth': [mvcc, engine],
   // The store counts the usage of each quota, and enforces its size limits.
-  'state/quota': [mvcc, engine],
+  'state/prefix-quota': [mvcc, engine],
   // Raft provides the quorum arithmetic here, in the controller and in doctor.
   [cluster]: [raft, engine],
   [etcdDatabase]: [mvcc, 'state/lease', cluster, engine, etcdFiles, io],
@@ -78,7 +78,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [doctor]: [scraping, cluster, raft],
   [keyFiles]: [],
   // A declaration is validated by the rules that the members apply.
-  [access]: [keyFiles, 'state/auth', 'state/quota', commandLine],
+  [access]: [keyFiles, 'state/auth', 'state/prefix-quota', commandLine],
   // TLS is for the tunnel through a proxy.
   [backup]: [commandLine, io, tls],
   [lineage]: [cluster, mvcc],
@@ -89,7 +89,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [archive]: ['client', backup, lineage, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
   [latest]: [archive, backup, lineage, retention, mvcc, io, telemetry],
   // The interface to the member uses the state's result and event types.
-  [api]: [mvcc, 'state/quota', telemetry],
+  [api]: [mvcc, 'state/prefix-quota', telemetry],
   // `GODEBUG=http2debug=2` prints header fields in Go's format.
   [rpc]: [api, commandLine, io, telemetry, tls],
   [http]: [api, io],
@@ -102,7 +102,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The member implements the API's `MemberPort`.
   [member]: [
     ...[api, raft, peer, wal, engine, etcdFiles, io, podConventions, telemetry],
-    ...[mvcc, 'state/lease', 'state/auth', 'state/quota', cluster, etcdDatabase],
+    ...[mvcc, 'state/lease', 'state/auth', 'state/prefix-quota', cluster, etcdDatabase],
   ],
   // C-Raft plugs a consensus core into the member, which does not depend on it.
   'server/regions': [member, raft, wal, cluster, api, config, io, telemetry],
@@ -191,7 +191,7 @@ const assembly = [
 const memberOrder = [
   ...['condition', 'bulk', 'tracing', 'loop', 'state', 'peers', 'transfer', 'identity', 'directory', 'start'],
   ...['history', 'scrub', 'truncation', 'space', 'background'],
-  ...['access', 'availability', 'members', 'placement', 'leases', 'quotas', 'requests'],
+  ...['access', 'availability', 'members', 'placement', 'leases', 'prefix-quota', 'requests'],
   ...['assembly', 'repair', 'supervisor', 'host'],
 ]
 
@@ -201,7 +201,7 @@ const memberOrder = [
  */
 const layerOrders: Readonly<Record<string, readonly string[]>> = {
   [engine]: ['.', 'memory', 'rocksdb/files', 'salvage', 'rocksdb', 'open.ts'],
-  [mvcc]: ['types', 'index', 'quota', 'state', 'checkpoint', 'read', 'write', 'hash', 'explore', 'store.ts', 'watch'],
+  [mvcc]: ['types', 'index', 'prefix-quota', 'state', 'checkpoint', 'read', 'write', 'hash', 'explore', 'store.ts', 'watch'],
   [api]: ['calls', 'responses', 'services', 'locks', 'explorer', 'services.ts'],
   // `api` is last, so that only the interfaces of `model` lead to Kubernetes.
   [controller]: ['model', 'plan', 'keepers', 'access', 'report', '.', 'api'],
@@ -211,7 +211,7 @@ const layerOrders: Readonly<Record<string, readonly string[]>> = {
 const internal = ['index', 'state', 'checkpoint'].map((layer) => `${mvcc}/${layer}`)
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', 'rules', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/quota', lineage]
+const deterministic = ['base', 'rules', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/prefix-quota', lineage]
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

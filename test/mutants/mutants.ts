@@ -351,7 +351,7 @@ export const mutants: readonly Mutant[] = [
     'the window never shrinks': ['this.#bytes *= shrinkFactor', 'return'],
     'the window exceeds its memory': ['this.#bytesMax())', 'Infinity)'],
   }),
-  ...mutate('server/member/quotas/write-rate-limiter.ts', {
+  ...mutate('server/member/prefix-quota/write-rate-limiter.ts', {
     'a finished write stays reserved': ['share.bucket.reservedBytes -= share.bytes', 'void 0'],
     'the refill time lags': ['burstSeconds)\n    this.#refilledMs = nowMs', 'burstSeconds)'],
   }),
@@ -381,7 +381,7 @@ export const mutants: readonly Mutant[] = [
     },
     'src/protocols/api/responses/transfer.test.ts',
   ),
-  ...mutate('state/mvcc/quota/prefix-table.ts', {
+  ...mutate('state/mvcc/prefix-quota/prefix-table.ts', {
     'a removed prefix stays cached': [
       'entry.parent)\n    this.#lastKey = this.#lastMatch = undefined',
       'entry.parent)',
@@ -406,7 +406,7 @@ export const mutants: readonly Mutant[] = [
     'a split forgets the last change': ['keep === leafSlots ? 0 : leaf.changedAt', '0'],
     'a merge forgets the last change': ['leaf.changedAt = Math.max(leaf.changedAt, changedAt)', ''],
   }),
-  ...mutate('state/mvcc/quota/usage-tracker.ts', {
+  ...mutate('state/mvcc/prefix-quota/usage-tracker.ts', {
     'the key at the cursor is counted twice': ['key >= counter.cursor', 'key > counter.cursor'],
     'the used allowance is not stored': ['this.onAllowanceChange?.(counter)', ''],
     'the allowance is charged below its protocol level': ['!this.hasAllowance || ', ''],
@@ -424,7 +424,7 @@ export const mutants: readonly Mutant[] = [
     'a reference is not subtracted': ['this.bytes -= referenceBytes', ''],
     'a watcher with further batches gets no turn': ['if (watcher.queued !== undefined) watchers.push(watcher)', ''],
   }),
-  ...mutate('state/quota/quotas.ts', {
+  ...mutate('state/prefix-quota/quotas.ts', {
     'a quota stays among the prepared prefixes': ['this.#prepared.delete(prefix)', ''],
     'a removed quota is still enforced': ['this.#store.state.usage.untrack(quota.counter)', ''],
   }),

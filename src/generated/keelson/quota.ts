@@ -182,7 +182,7 @@ export interface QuotaRow {
   readonly bytes: number
   readonly keys: number
   readonly writeBytesPerSecond: number
-  /** The bytes that small updates have added above the limit. See src/state/mvcc/quota/quota-allowance.ts. */
+  /** The bytes that small updates have added above the limit. See src/state/mvcc/prefix-quota/quota-allowance.ts. */
   readonly allowanceUsedBytes: number
 }
 

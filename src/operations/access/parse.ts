@@ -7,7 +7,7 @@ import { restoreHoldRole } from '../../rules/reserved-roles.ts'
 import type { Permission } from '../../generated/authpb/auth.ts'
 import { QuotaLimits, QuotaSetRequest } from '../../generated/keelson/quota.ts'
 import { isGrantable } from '../../state/auth/grants.ts'
-import { checkQuota } from '../../state/quota/quota-check.ts'
+import { checkQuota } from '../../state/prefix-quota/quota-check.ts'
 import { type FileFormat, parseDocuments } from '../key-files/documents.ts'
 import { type ParseOptions, PositionError } from '../key-files/syntax.ts'
 import {

@@ -4,7 +4,7 @@ import { isStateDamage } from '../../storage/engine/damage.ts'
 import type { MemberEvent } from './events.ts'
 import type { Member } from './member.ts'
 import type { MemberObserver } from './observer.ts'
-import type { QuotaEnforcer } from './quotas/quota-enforcer.ts'
+import type { QuotaEnforcer } from './prefix-quota/quota-enforcer.ts'
 import type { EntrySpans } from './tracing/entry-spans.ts'
 import type { LogTruncator } from './truncation/log-truncator.ts'
 

@@ -257,7 +257,7 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'quota-usage-wrong-after-start': [
     patch(
-      'state/quota/quotas.ts',
+      'state/prefix-quota/quotas.ts',
       'for (const _ of usage.count(counter))',
       'if (BROKEN) Object.assign(counter, { cursor: undefined, bytes: 1e6, keys: 1e3 }); for (const _ of usage.count(counter))',
     ),

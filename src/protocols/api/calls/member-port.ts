@@ -27,7 +27,7 @@ import type {
   TxnResult,
 } from '../../../state/mvcc/types/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
-import type { QuotaChange } from '../../../state/quota/quotas.ts'
+import type { QuotaChange } from '../../../state/prefix-quota/quotas.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */
 export type CommandRequest = NonNullable<Command['request']>

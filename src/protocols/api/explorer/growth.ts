@@ -2,7 +2,7 @@
 import { ChangeAction, EditGrowth, type Revert } from '../../../generated/keelson/explorer.ts'
 import { type KeyspaceReader, newestRecord, notFound, sliceKeys } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { measureNextRecord } from '../../../state/mvcc/read/history-survey.ts'
-import { txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import type { EditPlan } from './plan.ts'
 
 /** A tombstone's row besides its key. */

@@ -11,7 +11,7 @@ import {
 import { Command, readCommand } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import { Reader } from '../../../generated/runtime/reader.ts'
-import { putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { routeTxn, TxnRoute } from '../calls/txn-route.ts'
 import { checkDeleteRange, checkPut, checkRange, checkRangeStream, checkTxn } from './kv-check.ts'
 

@@ -26,7 +26,7 @@ import type {
   TxnResult,
   WriteResult,
 } from '../../../state/mvcc/types/requests.ts'
-import { putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { header } from '../calls/header.ts'
 import type { Done, MemberPort, ReadScope } from '../calls/member-port.ts'
 import { sendAll } from '../calls/send-all.ts'

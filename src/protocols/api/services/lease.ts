@@ -14,7 +14,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '../../../generated/etcdserverpb/lease.ts'
 import { smallBytes } from '../../../resources/memory-pool.ts'
-import { leaseGrantCost } from '../../../state/quota/backend-cost.ts'
+import { leaseGrantCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { whenAuthorized } from '../calls/authorization.ts'
 import { header } from '../calls/header.ts'
 import type { MemberPort } from '../calls/member-port.ts'

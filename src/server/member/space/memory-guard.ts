@@ -12,7 +12,7 @@ import {
   rewriteCopies,
   writeMemoryBytesMax,
 } from '../../../state/mvcc/write/write-memory.ts'
-import { txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'

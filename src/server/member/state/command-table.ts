@@ -17,7 +17,7 @@ import {
   type PermissionContext,
 } from '../../../state/auth/permission-checks.ts'
 import { ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
-import { leaseGrantCost, putCost, txnPutCost } from '../../../state/quota/backend-cost.ts'
+import { leaseGrantCost, putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import {
   compactionAttributes,
   type KeyFormatter,

@@ -4,8 +4,8 @@
  */
 
 import { crc32c } from '../../../../src/base/crc32c.ts'
-import type { UsageTracker } from '../../../../src/state/mvcc/quota/usage-tracker.ts'
-import type { Quotas } from '../../../../src/state/quota/quotas.ts'
+import type { UsageTracker } from '../../../../src/state/mvcc/prefix-quota/usage-tracker.ts'
+import type { Quotas } from '../../../../src/state/prefix-quota/quotas.ts'
 import type { Machine } from '../machine.ts'
 import type { RunLog } from '../run-log.ts'
 

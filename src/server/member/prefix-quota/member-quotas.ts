@@ -11,8 +11,8 @@ import {
   type QuotasPort,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
-import { checkQuota } from '../../../state/quota/quota-check.ts'
-import type { QuotaChange } from '../../../state/quota/quotas.ts'
+import { checkQuota } from '../../../state/prefix-quota/quota-check.ts'
+import type { QuotaChange } from '../../../state/prefix-quota/quotas.ts'
 import type { Access } from '../access/access.ts'
 import type { MemberParts } from '../member-parts.ts'
 import type { VersionMonitor } from '../members/version-monitor.ts'

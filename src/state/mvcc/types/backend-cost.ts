@@ -2,7 +2,7 @@
  * Estimates a request's cost against `--quota-backend-bytes`. Uses the formulas of etcd's `BackendQuota.Cost`, so the
  * alarm is raised at the same point. Called twice: by the service before proposing, and when the request is applied.
  */
-import type { PutRequest, RequestOp, TxnRequest } from '../mvcc/types/requests.ts'
+import type { PutRequest, RequestOp, TxnRequest } from './requests.ts'
 
 const overheadBytes = 256
 export const leaseGrantCost = 64

@@ -14,7 +14,7 @@
 
 import { assertCount } from '../../../base/bookkeeping.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
-import type { UsageCounter, UsageTracker } from '../../../state/mvcc/quota/usage-tracker.ts'
+import type { UsageCounter, UsageTracker } from '../../../state/mvcc/prefix-quota/usage-tracker.ts'
 import type { PutRequest, RequestOp } from '../../../state/mvcc/types/requests.ts'
 
 /** A full bucket holds the bytes of this many seconds. */
