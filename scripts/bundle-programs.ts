@@ -51,7 +51,7 @@ const programs: readonly Program[] = [
 ]
 const threads: readonly Script[] = [
   { name: 'bulk-thread', entry: 'server/member/bulk/thread.js' },
-  { name: 'import-thread', entry: 'tools/keelsonctl/import-thread.js' },
+  { name: 'import-thread', entry: 'tools/keelsonctl/transfer/import-thread.js' },
 ]
 
 /**

@@ -14,25 +14,25 @@ export const restoreMutants: readonly Mutant[] = [
     'the revision is not raised': ['record.restore?.minRevision ?? 0', '0'],
     'a successful restore posts RestoreNotApplied': ['restored.clusterId, restored)', 'restored.clusterId, undefined)'],
   }),
-  ...mutate('tools/keelsonctl/restore/choice.ts', {
+  ...mutate('tools/keelsonctl/kubernetes/restore/choice.ts', {
     'a repeated command starts again': ['command === request.code', 'false'],
     'another backup passes for a repeat': ['command === request.code', 'true'],
     'a repeated command reports a restore': ["record.phase === 'cluster'", 'false'],
     'a failed restore cannot be retried': [' && !isStuck', ''],
     'an expired request is followed': [' && nowMs < request.expiresMs', ''],
   }),
-  ...mutate('tools/keelsonctl/restore/confirmation.ts', {
+  ...mutate('tools/keelsonctl/kubernetes/restore/confirmation.ts', {
     'any response confirms': ['response.trim() === code', "response !== ''"],
     'a dry run proceeds': ['return false', 'return true'],
   }),
-  ...mutate('tools/keelsonctl/restore/checks.ts', {
+  ...mutate('tools/keelsonctl/kubernetes/restore/checks.ts', {
     'a code outlives its cluster': ['record?.nonce, record?.clusterId, ', ''],
     'a code confirms another backup': [', revision, keys, bytes]', ']'],
     'an older image may keep serving': ['images.length > 1', 'false'],
     'only one volume needs space': ['volumes.every(', 'volumes.some('],
     'a second restore reuses revisions': ['record?.restore?.minRevision ?? 0', '0'],
   }),
-  ...mutate('tools/keelsonctl/restore/cleanup-plan.ts', {
+  ...mutate('tools/keelsonctl/kubernetes/restore/cleanup-plan.ts', {
     'kept data of another cause is deleted': ['!isReplaced || ', ''],
     'a diverged state is deleted': [" || name.includes('/')", ''],
     'the directory around a diverged state is deleted': ['other.pod === pod', 'false'],
@@ -43,9 +43,9 @@ export const restoreMutants: readonly Mutant[] = [
     'a neighbor passes for the source': ['=> isSource)', '=> true)'],
     'the last generations are deleted': ["!hasOwnBackup(facts, 'archive')", 'false'],
   }),
-  ...mutate('tools/keelsonctl/restore/cleanup-steps.ts', {
+  ...mutate('tools/keelsonctl/kubernetes/restore/cleanup-steps.ts', {
     'the last backup is deleted': ['origin?.id === originId', 'true'],
     'an own backup is deleted': ['!origins.has(originId)', 'true'],
     'the backups of a cluster that still writes are deleted': ['unseen !== undefined', 'false'],
-  }, 'src/tools/keelsonctl/restore/cleanup-plan.test.ts'),
+  }, 'src/tools/keelsonctl/kubernetes/restore/cleanup-plan.test.ts'),
 ]

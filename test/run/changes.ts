@@ -127,30 +127,30 @@ export const rows: readonly Row[] = [
 
   // keelsonctl
   { paths: ['src/tools/keelsonctl/'], features: ['cli'] },
-  { paths: commands('access/', 'auth', 'role', 'user', 'shared/'), features: ['security'] },
+  { paths: commands('access/', 'auth/', 'shared/'), features: ['security'] },
+  { paths: commands('archive/', 'revert/', 'snapshot/', 'shared/encryption-'), features: ['backup'] },
   {
-    paths: commands('archive/', 'revert', 'snapshot-', 'shared/encryption-', 'shared/revert', 'shared/snapshot-'),
-    features: ['backup'],
-  },
-  {
-    paths: commands('doctor', 'kept', 'snapshot-', 'shared/cluster-observer', 'shared/snapshot-'),
+    paths: commands('doctor/', 'snapshot/', 'shared/cluster-observer'),
     tests: below('test/e2e/recovery', 'halted-member', 'kept-data', 'lost-directory', 'salvage', 'scrub'),
   },
-  { paths: commands('replica/', 'doctor'), tests: ['test/e2e/replica/keelsonctl-replica'] },
-  { paths: commands('downgrade', 'member', 'move-leader'), features: ['membership'] },
-  { paths: commands('clients', 'top', 'shared/clients'), tests: ['test/e2e/monitoring/activity'] },
-  { paths: commands('quota'), tests: ['test/e2e/limits/quotas'] },
-  { paths: commands('region', 'shared/regions'), tests: ['test/e2e/replication/regions.test.ts'] },
+  { paths: commands('replica/', 'doctor/'), tests: ['test/e2e/replica/keelsonctl-replica'] },
+  { paths: commands('cluster/downgrade', 'cluster/member', 'cluster/move-leader'), features: ['membership'] },
+  { paths: commands('cluster/clients', 'top/', 'shared/clients'), tests: ['test/e2e/monitoring/activity'] },
+  { paths: commands('cluster/quota'), tests: ['test/e2e/limits/quotas'] },
+  { paths: commands('cluster/region', 'shared/regions'), tests: ['test/e2e/replication/regions.test.ts'] },
   {
-    paths: commands('export', 'history', 'import', 'prefix-history', 'revert', 'search', 'weigh', 'shared/'),
+    paths: commands('explore/', 'transfer/', 'revert/', 'shared/'),
     tests: below('test/e2e/api', 'encodings', 'explorer'),
   },
-  { paths: commands('console', 'k8s-status', 'kubernetes/', 'shared/deployment'), kubernetes: ['cli/'] },
+  { paths: commands('console/', 'kubernetes/status', 'shared/deployment'), kubernetes: ['cli/'] },
   {
-    paths: commands('kubernetes/', 'restore/'),
-    tests: ['test/k8s/backup/restore.test.ts', 'test/k8s/cli/connection.test.ts'],
+    paths: commands('kubernetes/'),
+    tests: ['test/k8s/backup/restore.test.ts', 'test/k8s/cli/'],
   },
-  { paths: commands('restore/reader-pod', 'restore/source'), kubernetes: ['backup/restore-unshared'] },
+  {
+    paths: commands('kubernetes/restore/reader-pod', 'kubernetes/restore/source'),
+    kubernetes: ['backup/restore-unshared'],
+  },
 
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },

@@ -73,7 +73,7 @@ test('an unlisted path selects all stages of every change, also next to a listed
 
 test('a fix outside the core selects its feature and its unit tests, and no other feature', () => {
   for (const [path, feature, unitTest] of [
-    ['src/tools/keelsonctl/get.ts', 'cli', 'src/tools/keelsonctl/program.test.ts'],
+    ['src/tools/keelsonctl/keys/get.ts', 'cli', 'src/tools/keelsonctl/program.test.ts'],
     ['src/platform/tls/pem.ts', 'security', 'src/platform/tls/handshake.test.ts'],
   ] as const) {
     const { files } = selectTests([path])

@@ -6,7 +6,7 @@ import { parseFlags } from '../../platform/command-line/flags.ts'
 import { program } from './program.ts'
 import { globalFlags } from './shared/global-flags.ts'
 import { commandHelp, findCommand, formatHelp, optionsHelp } from './shared/program.ts'
-import { referencePage } from './shared/reference-page.ts'
+import { referencePage } from './help/reference-page.ts'
 
 function helpText(...words: string[]): string {
   const asked = findCommand(program, words)

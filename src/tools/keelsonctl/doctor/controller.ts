@@ -5,7 +5,7 @@ import { leaseSuffix, membershipSuffix, parseStatus } from '../../../kubernetes/
 import { clusterFinding, type Finding } from '../../../operations/doctor/finding.ts'
 import { formatSeconds } from '../../../platform/command-line/progress.ts'
 import { unlessMissing } from '../kubernetes/namespace.ts'
-import type { ReleaseName } from '../restore/targets.ts'
+import type { ReleaseName } from '../kubernetes/restore/targets.ts'
 import { judgeConditions } from './conditions.ts'
 
 /** Another controller takes a Lease that has expired within this time. */
