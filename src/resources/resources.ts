@@ -1,8 +1,6 @@
-import { AccessChanges } from './access-changes.ts'
 import { type Client, Clients } from './clients.ts'
 import { InputTurns } from './input-turns.ts'
 import { MemoryPool } from './memory-pool.ts'
-import { RecentAuthors } from './recent-authors.ts'
 import { WorkScheduler } from './work-scheduler.ts'
 
 /** For a proxy. A member sizes the pool from its memory limit. */
@@ -11,8 +9,6 @@ const defaultPoolBytes = 512 * 1024 * 1024
 /** What the clients of one member or proxy share. It outlives the replacement of a member by a snapshot. */
 export class Resources {
   readonly clients = new Clients()
-  readonly authors = new RecentAuthors()
-  readonly accessChanges = new AccessChanges()
   readonly scheduler: WorkScheduler
   readonly inputTurns: InputTurns
   readonly memory: MemoryPool

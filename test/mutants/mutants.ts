@@ -261,7 +261,7 @@ export const mutants: readonly Mutant[] = [
     },
     'src/protocols/rpc/grpc/request-memory.test.ts',
   ),
-  ...mutate('resources/recent-authors.ts', {
+  ...mutate('protocols/api/calls/recent-authors.ts', {
     'a replaced author keeps its serial': ['this.#serialByKey.delete(authorKey(replaced))', 'void 0'],
     'an old revision overwrites a newer one': ['if (this.#covers(revision)) this.#serials', 'this.#serials'],
   }),

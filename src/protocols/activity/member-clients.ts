@@ -10,7 +10,7 @@ import {
   type ClientListRequest,
   ClientListResponse,
 } from '../../generated/keelson/clients.ts'
-import type { RecentAuthors } from '../../resources/recent-authors.ts'
+import type { RecentAuthors } from '../api/calls/recent-authors.ts'
 import type { ClientSocket } from '../api/calls/call-record.ts'
 import type { ClientTable } from './client-table.ts'
 

@@ -15,7 +15,7 @@ import type {
   ReadScope,
   RevertForecast,
 } from '../../protocols/api/calls/member-port.ts'
-import { Resources } from '../../resources/resources.ts'
+import { MemberResources } from '../../protocols/api/calls/member-resources.ts'
 import { BulkJobs } from './bulk/bulk-jobs.ts'
 import { startThread } from './bulk/start-thread.ts'
 import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'
@@ -36,7 +36,7 @@ export type { HostOptions }
 const promotionRetryMs = 1_000
 
 export class Host implements MemberPort {
-  readonly resources = new Resources(setImmediate)
+  readonly resources = new MemberResources(setImmediate)
   readonly #options: HostOptions
   readonly #directory: LockedDataDirectory
   readonly #copies: StateCopies

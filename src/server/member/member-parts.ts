@@ -6,7 +6,7 @@ import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Tracer } from '../../platform/telemetry/tracing.ts'
-import type { Resources } from '../../resources/resources.ts'
+import type { MemberResources } from '../../protocols/api/calls/member-resources.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import type { Wal } from '../../storage/wal/wal.ts'
 import type { AccessConfig } from './access/access.ts'
@@ -47,7 +47,7 @@ export interface MemberParts {
   /** Replaces the scrubber's worker thread. */
   readonly verifyFiles?: VerifyFiles | undefined
   readonly logger: Logger
-  readonly resources: Resources
+  readonly resources: MemberResources
   /** Shared with the members that replace this one, and closed by the host. */
   readonly bulkJobs: BulkJobs
   readonly copies: StateCopies

@@ -5,7 +5,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Files } from '../../platform/io/files.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import type { Resources } from '../../resources/resources.ts'
+import type { MemberResources } from '../../protocols/api/calls/member-resources.ts'
 import { openEngine } from '../../storage/engine/open.ts'
 import type { WalOptions } from '../../storage/wal/wal.ts'
 import type { DataDirectory } from './directory/data-directory.ts'
@@ -43,7 +43,7 @@ export interface StartOptions {
   readonly entropy: Entropy
   readonly files: Files
   readonly logger: Logger
-  readonly resources: Resources
+  readonly resources: MemberResources
   readonly observe?: MemberObserver | undefined
   /** Set only with `--enable-c-raft`. Only `openMember` calls it. */
   readonly openRegions?: unknown
@@ -65,7 +65,7 @@ export function createMemoryBudget({ readMemoryLimits, valueCacheBytes }: Member
 
 export function stateMachineOptions(
   { config, clock, observe }: MachineSettings,
-  { scheduler }: Resources,
+  { scheduler }: MemberResources,
   memoryBudget = createMemoryBudget(config),
 ) {
   const { valueCacheBytes, watcherBytesMax } = memoryBudget

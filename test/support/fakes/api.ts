@@ -22,7 +22,7 @@ import {
   toFailure,
   type UnaryCall,
 } from '../../../src/protocols/api/calls/service.ts'
-import { Resources } from '../../../src/resources/resources.ts'
+import { MemberResources } from '../../../src/protocols/api/calls/member-resources.ts'
 import { withDeadline } from '../deadline.ts'
 
 export type FakeMemberPort = MemberPort & {
@@ -58,7 +58,7 @@ export function fakeMemberPort(overrides: Overrides = {}): FakeMemberPort {
     raftTerm: 3,
     revision: 7,
     isLearner: false,
-    resources: new Resources(setImmediate),
+    resources: new MemberResources(setImmediate),
     limits: {
       maxRequestBytes: 1_572_864,
       maxTxnOps: 128,

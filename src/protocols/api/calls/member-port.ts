@@ -15,7 +15,7 @@ import type { Quota, QuotaSetRequest } from '../../../generated/keelson/quota.ts
 import type { Command } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { CallOrigin } from '../../../resources/clients.ts'
-import type { Resources } from '../../../resources/resources.ts'
+import type { MemberResources } from './member-resources.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type {
   DeleteRangeResult,
@@ -320,7 +320,7 @@ export interface MemberPort {
   readonly raftTerm: number
   readonly revision: number
   readonly isLearner: boolean
-  readonly resources: Resources
+  readonly resources: MemberResources
   readonly limits: {
     readonly maxRequestBytes: number
     readonly maxTxnOps: number

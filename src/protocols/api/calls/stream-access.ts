@@ -23,7 +23,7 @@
  * was taken away and fully restored in between, as by recreating a certificate's user.
  */
 import { RequestError } from '../../../rules/errors.ts'
-import type { AccessChange } from '../../../resources/access-changes.ts'
+import type { AccessChange } from './access-changes.ts'
 import { readToken } from '../../../resources/clients.ts'
 import type { KeyRange, WatchedRange } from '../../../state/mvcc/watch/watch-stream.ts'
 import type { AuthPort, Call, Identity, MemberPort, RequiredPermission } from './member-port.ts'

@@ -15,7 +15,7 @@ import {
   type RangeStreamResponseInit,
   TxnRequest,
 } from '../../../generated/etcdserverpb/kv.ts'
-import { Resources } from '../../../resources/resources.ts'
+import { MemberResources } from '../calls/member-resources.ts'
 import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import type { RangeResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
 import type { MemberPort } from '../calls/member-port.ts'
@@ -67,7 +67,7 @@ test('ranges after a large response wait for the next event loop iteration, and 
   const result: RangeResult = { revision: 9, kvs: [{ ...kv('a'), value }], more: false, count: 1 }
   const loop = new ManualLoop()
   const backend = fakeMemberPort({
-    resources: new Resources(loop.soon),
+    resources: new MemberResources(loop.soon),
     range: () => {
       reads++
       return result

@@ -1,6 +1,6 @@
 import { unreachable } from '../../../base/assert.ts'
 import { PermissionType } from '../../../generated/authpb/auth.ts'
-import { type AccessChange, changeOfAllUsers } from '../../../resources/access-changes.ts'
+import { type AccessChange, changeOfAllUsers } from '../../../protocols/api/calls/access-changes.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import type { UserChange } from '../state/command-table.ts'
 

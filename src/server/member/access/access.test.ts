@@ -9,9 +9,9 @@ import { type Clock, realClock } from '../../../platform/io/clock.ts'
 import type { Passwords } from '../../../platform/io/passwords.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
-import { AccessChanges } from '../../../resources/access-changes.ts'
+import { AccessChanges } from '../../../protocols/api/calls/access-changes.ts'
 import { Clients } from '../../../resources/clients.ts'
-import { Resources } from '../../../resources/resources.ts'
+import { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import { AuthStore, type Caller } from '../../../state/auth/auth-store.ts'
 import { JwtTokens } from '../../../state/auth/jwt-tokens.ts'
 import { maxAuthRowBytes } from '../../../state/auth/row-limit.ts'
@@ -120,7 +120,7 @@ function scene(
     consensus: { linearize, proposer: { skipsQueue: () => true } },
     condition: { check: () => undefined },
     clock: realClock,
-    resources: new Resources(setImmediate),
+    resources: new MemberResources(setImmediate),
     memory: { budget: { boundOf: () => 1_000_000 } },
     space: { waitForAlarm: async () => undefined },
   } as unknown as ClientWritesOptions)

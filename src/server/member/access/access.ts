@@ -31,7 +31,7 @@ import {
   type RequiredPermission,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
-import { type AccessChanges, changeOfAllUsers } from '../../../resources/access-changes.ts'
+import { type AccessChanges, changeOfAllUsers } from '../../../protocols/api/calls/access-changes.ts'
 import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'

@@ -5,7 +5,7 @@ import { putOf } from '../../../../test/support/fixtures/store.ts'
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { RequestError } from '../../../rules/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
-import { Resources } from '../../../resources/resources.ts'
+import { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import type { Finish } from './proposals.ts'
 import { WriteAdmission } from './write-admission.ts'
 
@@ -15,7 +15,7 @@ const MiB = KiB * KiB
 /** An admission queue in front of a log that applies writes when the test says so. */
 function scene() {
   const loop = new ManualLoop()
-  const resources = new Resources(loop.soon)
+  const resources = new MemberResources(loop.soon)
   const state = { nowMs: 0, isBacklogged: false }
   const log: { key: string; bytes: number; sinceMs: number; finish: Finish }[] = []
   const outcomes = new Map<string, string>()

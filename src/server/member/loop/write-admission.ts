@@ -15,7 +15,7 @@ import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { CallOrigin, Client } from '../../../resources/clients.ts'
 import { FairQueue } from '../../../resources/fair-queue.ts'
-import type { Resources } from '../../../resources/resources.ts'
+import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import { limits } from '../limits.ts'
 import type { Finish } from './proposals.ts'
 import { WriteWindow } from './write-window.ts'
@@ -29,7 +29,7 @@ const quantumBytes = 64 * KiB
 const deferrableWorkPerByte = 4
 
 export interface WriteAdmissionOptions {
-  readonly resources: Resources
+  readonly resources: MemberResources
   readonly nowMs: () => number
   readonly soon: (next: () => void) => void
   readonly requestTimeoutMs: number

@@ -10,7 +10,7 @@ import {
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
-import type { Resources } from '../../../resources/resources.ts'
+import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'
@@ -31,7 +31,7 @@ import type { RequestRouter } from './request-router.ts'
 
 export interface ClientWritesOptions {
   readonly clock: Clock
-  readonly resources: Resources
+  readonly resources: MemberResources
   readonly requestTimeoutMs: number
   readonly machine: StateMachine
   readonly consensus: Consensus

@@ -1,7 +1,7 @@
 import type { CallOf, CallRoutes } from '../../../consensus/peer/calls.ts'
 import type { PeerTransport } from '../../../consensus/peer/transport.ts'
 import type { FileReader } from '../../../platform/io/files.ts'
-import type { Resources } from '../../../resources/resources.ts'
+import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import type { BulkJobs } from '../bulk/bulk-jobs.ts'
 import type { StartJob } from '../bulk/jobs.ts'
 import type { StateCopies } from '../bulk/state-copies.ts'
@@ -49,7 +49,7 @@ export interface HostOptions
 
 export interface SupervisorOptions extends HostOptions {
   readonly directory: LockedDataDirectory
-  readonly resources: Resources
+  readonly resources: MemberResources
   readonly copies: StateCopies
   readonly bulkJobs: BulkJobs
 }

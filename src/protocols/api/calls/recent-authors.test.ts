@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Client } from './clients.ts'
+import type { Client } from '../../../resources/clients.ts'
 import { RecentAuthors, rememberedAuthors, rememberedRevisions } from './recent-authors.ts'
 
 const call = { commonName: undefined, peer: '10.0.0.7:5000', metadata: () => 'agent/1' }

@@ -4,7 +4,7 @@
  * A ring that is indexed by revision holds the serial number of each revision's author, and a second ring holds the
  * authors. An author is forgotten when either ring wraps. Recording a write therefore stores one integer.
  */
-import { type CallOrigin, type Client, type ClientDetails, describeClient } from './clients.ts'
+import { type CallOrigin, type Client, type ClientDetails, describeClient } from '../../../resources/clients.ts'
 
 /** Four bytes each. Revisions that came through other members take a slot too. */
 export const rememberedRevisions = 2 ** 20
