@@ -201,7 +201,19 @@ const memberOrder = [
  */
 const layerOrders: Readonly<Record<string, readonly string[]>> = {
   [engine]: ['.', 'memory', 'rocksdb/files', 'salvage', 'rocksdb', 'open.ts'],
-  [mvcc]: ['types', 'index', 'prefix-quota', 'state', 'checkpoint', 'read', 'write', 'hash', 'explore', 'store.ts', 'watch'],
+  [mvcc]: [
+    'types',
+    'index',
+    'prefix-quota',
+    'state',
+    'checkpoint',
+    'read',
+    'write',
+    'hash',
+    'explore',
+    'store.ts',
+    'watch',
+  ],
   [api]: ['calls', 'responses', 'services', 'locks', 'explorer', 'services.ts'],
   // `api` is last, so that only the interfaces of `model` lead to Kubernetes.
   [controller]: ['model', 'plan', 'keepers', 'access', 'report', '.', 'api'],
@@ -211,7 +223,18 @@ const layerOrders: Readonly<Record<string, readonly string[]>> = {
 const internal = ['index', 'state', 'checkpoint'].map((layer) => `${mvcc}/${layer}`)
 
 /** These modules perform no I/O and read no clock, so the simulator can run them deterministically. */
-const deterministic = ['base', 'rules', 'resources', raft, mvcc, 'state/lease', 'state/auth', cluster, 'state/prefix-quota', lineage]
+const deterministic = [
+  'base',
+  'rules',
+  'resources',
+  raft,
+  mvcc,
+  'state/lease',
+  'state/auth',
+  cluster,
+  'state/prefix-quota',
+  lineage,
+]
 
 function listFiles(directory: string): string[] {
   return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {

@@ -1,7 +1,7 @@
 /** Cancellation, retries and error reporting for work that outlives a single call. */
 import { toError } from '../base/error-message.ts'
-import { RequestError } from '../rules/errors.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
+import { RequestError } from '../rules/errors.ts'
 import { isTransient } from './errors.ts'
 import { retryDelayMs } from './retry.ts'
 

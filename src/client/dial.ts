@@ -1,8 +1,8 @@
 /** Connects to the first of several endpoints that accepts a connection. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { errorMessage } from '../base/error-message.ts'
-import { RequestError } from '../rules/errors.ts'
 import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
+import { RequestError } from '../rules/errors.ts'
 import { abortable } from './background.ts'
 import { diagnoseConnection } from './diagnose-connection.ts'
 import { DialError } from './errors.ts'

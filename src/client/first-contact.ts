@@ -1,7 +1,8 @@
 /** Waits for a cluster that the client may never have reached, without hiding settings that cannot work. */
-import { hasReason, RequestError } from '../rules/errors.ts'
+
 import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 import { nodeTimerMsMax, realClock } from '../platform/io/clock.ts'
+import { hasReason, RequestError } from '../rules/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
 import { AbortScope, createReporter, outlastOutage } from './background.ts'
 import { isTransient } from './errors.ts'

@@ -1,5 +1,5 @@
 /** The client's public API. */
-export { type Reason, RequestError } from '../rules/errors.ts'
+
 export { AuthService } from '../generated/etcdserverpb/auth.ts'
 export { ClusterService } from '../generated/etcdserverpb/cluster.ts'
 export { KvService } from '../generated/etcdserverpb/kv.ts'
@@ -10,6 +10,7 @@ export { QuotasService } from '../generated/keelson/quota.ts'
 export type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
 export { ElectionService } from '../generated/v3electionpb/v3election.ts'
 export { LockService } from '../generated/v3lockpb/v3lock.ts'
+export { type Reason, RequestError } from '../rules/errors.ts'
 export { type Access, Auth, type Permission } from './auth.ts'
 export type { BackgroundOptions } from './background.ts'
 export type { Cache, CacheChange, CacheOptions } from './cache.ts'

@@ -7,13 +7,13 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
-import { hasReason, RequestError } from '../rules/errors.ts'
 import {
   type LeaseKeepAliveRequestInit,
   type LeaseKeepAliveResponse,
   LeaseService,
 } from '../generated/etcdserverpb/lease.ts'
 import { nodeTimerMsMax, realClock, sleep } from '../platform/io/clock.ts'
+import { hasReason, RequestError } from '../rules/errors.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import { AbortScope, withDeadline } from './background.ts'
 import { callError, isTransient } from './errors.ts'

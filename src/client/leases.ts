@@ -1,8 +1,8 @@
 /** The lease API. A lease expires unless it is renewed, and its attached keys are then deleted. */
 
 import { keyToBytes } from '../base/bytes.ts'
-import { RequestError } from '../rules/errors.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
+import { RequestError } from '../rules/errors.ts'
 import { checkArgument, checkOptions, must } from './arguments.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeepAlive, type KeepAliveOptions, type Renewal, renewOnce } from './keep-alive.ts'

@@ -4,9 +4,10 @@
  * The keys are first copied at one revision. Each later revision is then applied as its own transaction, so readers of
  * the mirror see states that the source had. Other keys in the destination are left untouched.
  */
-import { retryAtWriteRate } from '../rules/write-rate.ts'
+
 import type { RequestOpInit } from '../generated/etcdserverpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
+import { retryAtWriteRate } from '../rules/write-rate.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import type { Namespace } from './namespace.ts'
 import { op } from './txn.ts'

@@ -5,8 +5,9 @@
  * linearizable form succeeds only if the member reaches a quorum. Members check the token last, so a rejected token
  * proves as much as a response.
  */
-import { Code, type Reason, RequestError } from '../rules/errors.ts'
+
 import { ClusterService } from '../generated/etcdserverpb/cluster.ts'
+import { Code, type Reason, RequestError } from '../rules/errors.ts'
 import { AbortScope } from './background.ts'
 import { codeOf, isUnavailable } from './errors.ts'
 import type { Header } from './header.ts'

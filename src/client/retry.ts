@@ -7,9 +7,9 @@
  */
 
 import { backOffMs } from '../base/back-off.ts'
+import type { MethodDefinition } from '../generated/runtime/service.ts'
 import { hasReason } from '../rules/errors.ts'
 import { type MethodRecovery, rpcTable } from '../rules/rpc-table.ts'
-import type { MethodDefinition } from '../generated/runtime/service.ts'
 
 /** See `stranded-calls.ts`. `none` is for a call to one particular endpoint, which is never interrupted. */
 export type Recovery = MethodRecovery | 'none'

@@ -11,8 +11,8 @@
  *  - Each call names its endpoint. An ordinary call would start the balancer's probes, which continue for longer than the pause.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { hasReason } from '../rules/errors.ts'
 import { LeaseService } from '../generated/etcdserverpb/lease.ts'
+import { hasReason } from '../rules/errors.ts'
 import { createReporter } from './background.ts'
 import { isTransient } from './errors.ts'
 import type { Transport } from './transport.ts'

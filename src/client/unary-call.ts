@@ -6,8 +6,8 @@
  */
 import * as grpc from '@grpc/grpc-js'
 import { errorMessage } from '../base/error-message.ts'
-import { Code } from '../rules/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
+import { Code } from '../rules/errors.ts'
 import { callError, interruptionPrefix, isOutOfStreamIds, RpcError } from './errors.ts'
 import type { InFlight, Link } from './link.ts'
 import { toWallClockMs } from './metadata.ts'

@@ -1,5 +1,5 @@
-import type { Origin } from '../generated/keelson/origin.ts'
 import { formatTime } from '../base/human-time.ts'
+import type { Origin } from '../generated/keelson/origin.ts'
 
 /** Returns a predicate for "the cluster", such as "started empty at 2027-01-01T00:00:00.000Z". */
 export function describeOrigin({ kind, timeMs, source, sourceRevision }: Origin): string {

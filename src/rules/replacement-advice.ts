@@ -1,6 +1,7 @@
 /** The steps that replace a member whose data is lost. The member and `doctor` print them, and a test keeps the runbook equal. */
-import { formatMemberAddCommand } from './member-add-command.ts'
+
 import { quoteShellWord } from '../base/shell-word.ts'
+import { formatMemberAddCommand } from './member-add-command.ts'
 
 export interface Replacement {
   readonly name: string

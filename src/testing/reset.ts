@@ -1,5 +1,5 @@
-import { RequestError } from '../rules/errors.ts'
 import type { Client } from '../client/client.ts'
+import { RequestError } from '../rules/errors.ts'
 import type { Member } from '../server/member/member.ts'
 
 const listedClientsMax = 1000

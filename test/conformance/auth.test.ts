@@ -1,9 +1,9 @@
 /** Users, roles, tokens and permissions. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/rules/errors.ts'
 import { PermissionType } from '../../src/generated/authpb/auth.ts'
 import type { WatchResponse } from '../../src/generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../src/generated/runtime/service.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { StreamReader, type TestClient } from '../support/client.ts'
 import { assertRpcError, methods, prefixRangeEnd, section } from './harness.ts'
 

@@ -1,6 +1,5 @@
 /** The KV service's responses, field by field: revisions, ranges, puts and deletes. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/rules/errors.ts'
 import {
   type RangeRequestInit,
   type RangeResponse,
@@ -8,6 +7,7 @@ import {
   SortOrder,
   SortTarget,
 } from '../../src/generated/etcdserverpb/kv.ts'
+import { Code } from '../../src/rules/errors.ts'
 import type { TestClient } from '../support/client.ts'
 import { assertRpcError, methods, prefixRangeEnd, revisionOf, section } from './harness.ts'
 

@@ -1,7 +1,7 @@
 /** Leases: ids, TTLs, attached keys and expiry. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/rules/errors.ts'
 import type { LeaseKeepAliveResponse } from '../../src/generated/etcdserverpb/lease.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { StreamReader } from '../support/client.ts'
 import { eventually } from '../support/eventually.ts'
 import { assertRpcError, isLeaderEndpoint, methods, prefixRangeEnd, revisionOf, section } from './harness.ts'

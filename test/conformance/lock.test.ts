@@ -1,7 +1,7 @@
 /** The Lock and Election services. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/rules/errors.ts'
 import type { LeaderResponse } from '../../src/generated/v3electionpb/v3election.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { StreamReader } from '../support/client.ts'
 import { assertRpcError, methods, revisionOf, section } from './harness.ts'
 

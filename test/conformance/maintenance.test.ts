@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { Code } from '../../src/rules/errors.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../src/generated/etcdserverpb/maintenance.ts'
+import { Code } from '../../src/rules/errors.ts'
 import type { TestClient } from '../support/client.ts'
 import { assertRpcError, isLeaderEndpoint, methods, revisionOf, section } from './harness.ts'
 

@@ -1,6 +1,5 @@
 /** Transactions: compares, both branches, nesting and upfront validation. */
 import assert from 'node:assert/strict'
-import { Code } from '../../src/rules/errors.ts'
 import {
   type CompareInit,
   CompareResult,
@@ -9,6 +8,7 @@ import {
   type TxnRequestInit,
   type TxnResponse,
 } from '../../src/generated/etcdserverpb/kv.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { assertRpcError, methods, prefixRangeEnd, revisionOf, section } from './harness.ts'
 
 const put = (key: string, value = ''): RequestOpInit => ({

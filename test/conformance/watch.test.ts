@@ -1,7 +1,6 @@
 /** Watches: which responses are sent, in which order, and which are never sent. */
 import assert from 'node:assert/strict'
 import type { ClientDuplexStream } from '@grpc/grpc-js'
-import { Code } from '../../src/rules/errors.ts'
 import {
   FilterType,
   type WatchCreateRequestInit,
@@ -9,6 +8,7 @@ import {
   type WatchResponse,
 } from '../../src/generated/etcdserverpb/watch.ts'
 import { EventType } from '../../src/generated/mvccpb/kv.ts'
+import { Code } from '../../src/rules/errors.ts'
 import { StreamReader, type TestClient } from '../support/client.ts'
 import { methods, prefixRangeEnd, revisionOf, section } from './harness.ts'
 

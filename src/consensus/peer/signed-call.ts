@@ -5,8 +5,8 @@
  * mutual TLS or a secret, anyone who can reach the peer port could remove a member.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { RequestError } from '../../rules/errors.ts'
 import { SignedCall } from '../../generated/keelson/lifecycle.ts'
+import { RequestError } from '../../rules/errors.ts'
 
 /** The maximum clock skew, which also limits how long a recorded call can be replayed. */
 const maxSkewMs = 5 * 60_000

@@ -5,9 +5,9 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { BrokenInvariant, defined, unreachable } from '../../base/assert.ts'
-import { type Reason, RequestError } from '../../rules/errors.ts'
 import type { Lifecycle } from '../../consensus/peer/lifecycle-client.ts'
 import { MemberChangeKind as Kind, type LifecycleChangeRequestInit } from '../../generated/keelson/lifecycle.ts'
+import { type Reason, RequestError } from '../../rules/errors.ts'
 import type { Step, StepOutcome } from './model/actions.ts'
 import type { Kube } from './model/kube.ts'
 import { getSavedSet, metadataKeys, withBootstrapRecord, withRestore, withSavedSet } from './model/membership-map.ts'

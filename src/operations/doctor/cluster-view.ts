@@ -1,8 +1,9 @@
 /** The status of all members of a cluster at one moment, as observed by `keelsonctl` or a member's console. */
-import type { Reason } from '../../rules/errors.ts'
+
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
 import type { AlarmMember, StatusResponse } from '../../generated/etcdserverpb/maintenance.ts'
 import type { Region } from '../../generated/keelson/region_admin.ts'
+import type { Reason } from '../../rules/errors.ts'
 import type { MetricsText } from '../metrics/metrics-text.ts'
 
 export interface ClockReading {

@@ -1,5 +1,5 @@
-import { errorTable } from '../../rules/errors.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
+import { errorTable } from '../../rules/errors.ts'
 import { type ClusterView, getMemberDisplayName } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'

@@ -1,7 +1,7 @@
 /** The check for the quorum, and for the members that do not respond. */
 import { hexId } from '../../base/bytes.ts'
-import { describeReplacement } from '../../rules/replacement-advice.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
+import { describeReplacement } from '../../rules/replacement-advice.ts'
 import { type ClusterView, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'

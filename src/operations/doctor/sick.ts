@@ -1,6 +1,7 @@
 /** The checks for members that are stalled, cut off, slow or far from their peers, and their fitness to lead. */
-import { errorTable } from '../../rules/errors.ts'
+
 import { defaultLeaderPriority, type Fitness, rankSuccessors } from '../../consensus/raft/successors.ts'
+import { errorTable } from '../../rules/errors.ts'
 import type { MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RequestError } from '../../rules/errors.ts'
 import { DialError } from '../../client/errors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { NotSent } from './errors.ts'
 import { retryWhileSlow } from './first-contact.ts'
 

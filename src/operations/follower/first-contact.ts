@@ -5,9 +5,9 @@
  * user therefore fails at once. A timeout can mean a busy cluster or a wrong address, so it is retried, but not forever.
  */
 import { backOffMs } from '../../base/back-off.ts'
-import { Code, hasReason } from '../../rules/errors.ts'
 import { codeOf, DialError } from '../../client/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 
 /** Counted from the first failure. */
 const retryMsMax = 120_000

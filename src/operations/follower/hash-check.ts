@@ -4,8 +4,8 @@
  * such as a heartbeat.
  */
 import { openEnd } from '../../base/bytes.ts'
-import { hasReason } from '../../rules/errors.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
+import { hasReason } from '../../rules/errors.ts'
 import { HistoryMismatch } from './errors.ts'
 import type { RemoteMember, RevisionHash } from './remote-member.ts'
 

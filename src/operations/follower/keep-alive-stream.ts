@@ -4,9 +4,10 @@
  * etcd serves a stream's renewals in order, and blocks on an expired lease until that lease is revoked. The stream
  * carries the renewals of all clients, so the renewals that are queued behind a blocked one move to a new stream.
  */
-import { RequestError } from '../../rules/errors.ts'
+
 import type { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import type { Clock, Timer } from '../../platform/io/clock.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Stream } from './connection.ts'
 
 type LeaseStream = Stream<typeof LeaseService.methods.leaseKeepAlive>

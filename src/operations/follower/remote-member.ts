@@ -5,7 +5,6 @@
  * clients.
  */
 import { hexId } from '../../base/bytes.ts'
-import { Code, hasReason } from '../../rules/errors.ts'
 import { codeOf, isTransient } from '../../client/errors.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { KvService, type RangeRequestInit, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
@@ -20,6 +19,7 @@ import { type WatchCreateRequestInit, WatchService } from '../../generated/etcds
 import { type Quota, QuotasService } from '../../generated/keelson/quota.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../generated/runtime/service.ts'
 import type { Clock } from '../../platform/io/clock.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import type { CallOptions, Connection, Stream } from './connection.ts'
 import { NotSent, RemoteError } from './errors.ts'
 import { KeepAlives } from './keep-alive-stream.ts'

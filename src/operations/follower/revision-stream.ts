@@ -7,10 +7,10 @@
  * prefix. After such a rejection it requests fragments, until it has caught up.
  */
 import { openEnd } from '../../base/bytes.ts'
-import { Code } from '../../rules/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import type { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
+import { Code } from '../../rules/errors.ts'
 import { keyValueBytes } from '../../state/mvcc/types/key-value.ts'
 import { eventKeyValue, splitRevisions } from '../../state/mvcc/write/copy-events.ts'
 import { HistoryMismatch, RemoteError } from './errors.ts'

@@ -5,8 +5,9 @@
  *  1. A cluster deletes its own backups, and never those of another history.
  *  2. An archiver displaces no cluster that may still run.
  */
-import { describeOrigin } from '../../rules/describe-origin.ts'
+
 import type { Predecessor } from '../../generated/keelson/origin.ts'
+import { describeOrigin } from '../../rules/describe-origin.ts'
 import { isKind, unbounded } from '../../state/cluster/origin.ts'
 import { compareOrigins, haveForked, isForkOf, knowsLastStart } from './forks.ts'
 import { hasRaisedRevision, hasUnknownBeginning, inferOtherCluster, suggestsRestore } from './inference.ts'

@@ -12,9 +12,9 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { errorMessage } from '../../base/error-message.ts'
-import { RequestError } from '../../rules/errors.ts'
 import type { Client } from '../../resources/clients.ts'
 import { FairQueue } from '../../resources/fair-queue.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { type Bcrypt, type BcryptJob, loadBcrypt } from './bcrypt.ts'
 
 /** The request that a job serves. */

@@ -5,11 +5,11 @@
  * therefore cannot leak a value, a password or a token into the log.
  */
 import { hexId, keyToBytes } from '../../base/bytes.ts'
-import { Code, codeNames, errorTable } from '../../rules/errors.ts'
 import { PermissionType } from '../../generated/authpb/auth.ts'
 import { AlarmAction, AlarmType, DowngradeAction } from '../../generated/etcdserverpb/maintenance.ts'
 import type { QuotaLimits } from '../../generated/keelson/quota.ts'
 import { describeClient } from '../../resources/clients.ts'
+import { Code, codeNames, errorTable } from '../../rules/errors.ts'
 import type { CallOutcome, CallRecord } from '../api/calls/call-record.ts'
 import { formatKeyAccess, quoteText } from './json-text.ts'
 import { keysOf } from './request-keys.ts'

@@ -6,13 +6,13 @@
  * in memory and rejects further calls until the output works again.
  */
 import { hexId } from '../../base/bytes.ts'
-import { Code, errorTable } from '../../rules/errors.ts'
-import type { CallKind } from '../../rules/rpc-table.ts'
 import type { Clock } from '../../platform/io/clock.ts'
 import type { LineOutput } from '../../platform/telemetry/line-output.ts'
 import { LineQueue } from '../../platform/telemetry/line-queue.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import type { Client } from '../../resources/clients.ts'
+import { Code, errorTable } from '../../rules/errors.ts'
+import type { CallKind } from '../../rules/rpc-table.ts'
 import type { CallRecord } from '../api/calls/call-record.ts'
 import {
   type AuditedOutcome,

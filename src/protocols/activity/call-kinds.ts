@@ -1,8 +1,9 @@
 /** Classifies calls for client statistics and audit levels. */
-import { Code, errorTable } from '../../rules/errors.ts'
-import { type CallKind, rpcTable } from '../../rules/rpc-table.ts'
+
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import { KvService, type RangeRequest } from '../../generated/etcdserverpb/kv.ts'
+import { Code, errorTable } from '../../rules/errors.ts'
+import { type CallKind, rpcTable } from '../../rules/rpc-table.ts'
 import type { CallRecord } from '../api/calls/call-record.ts'
 import { isReadVariant } from '../api/calls/read-variant.ts'
 

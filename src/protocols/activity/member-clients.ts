@@ -1,5 +1,5 @@
 /** One member's part of each method of the Clients service. The member that received the call merges the parts. */
-import { RequestError } from '../../rules/errors.ts'
+
 import {
   Author,
   AuthorKind,
@@ -10,8 +10,9 @@ import {
   type ClientListRequest,
   ClientListResponse,
 } from '../../generated/keelson/clients.ts'
-import type { RecentAuthors } from '../api/calls/recent-authors.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { ClientSocket } from '../api/calls/call-record.ts'
+import type { RecentAuthors } from '../api/calls/recent-authors.ts'
 import type { ClientTable } from './client-table.ts'
 
 export class MemberClients {

@@ -1,10 +1,11 @@
 /** Passes the record of each call to the client table, the audit log and the request log. */
-import { Code, codeNames, errorTable } from '../../rules/errors.ts'
-import type { CallKind } from '../../rules/rpc-table.ts'
+
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { type WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
 import type { Clients } from '../../resources/clients.ts'
+import { Code, codeNames, errorTable } from '../../rules/errors.ts'
+import type { CallKind } from '../../rules/rpc-table.ts'
 import { rootName } from '../../state/auth/auth-store.ts'
 import type { CallOutcome, CallRecord, CallRecorder, StreamRecorder } from '../api/calls/call-record.ts'
 import { type Failure, failure } from '../api/calls/service.ts'

@@ -1,8 +1,8 @@
 /** Logs slow unary calls, and all unary calls at the debug level, with the message and the field names that etcd uses. */
 import { keyToBytes } from '../../base/bytes.ts'
-import { codeNames } from '../../rules/errors.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { traceIds } from '../../platform/telemetry/trace-ids.ts'
+import { codeNames } from '../../rules/errors.ts'
 import type { CallOutcome, CallRecord } from '../api/calls/call-record.ts'
 import { isHealthCheck } from './call-kinds.ts'
 import { quoteText } from './json-text.ts'

@@ -10,9 +10,9 @@ import {
   silentLog,
 } from '../../../test/support/fakes/api.ts'
 import { BrokenInvariant } from '../../base/assert.ts'
-import { Code, RequestError } from '../../rules/errors.ts'
 import { MemberListRequest } from '../../generated/etcdserverpb/cluster.ts'
 import type { HealthCheckResponseInit } from '../../generated/grpc/health/v1/health.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { storeClosedBefore } from '../../state/mvcc/types/store-closed.ts'
 import { damageError } from '../../storage/engine/damage.ts'
 import { failure, toFailure } from './calls/service.ts'

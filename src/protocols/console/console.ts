@@ -1,8 +1,8 @@
 /** A member's web console, which serves everything under `/ui`. It is loaded on the first request. */
 import { setMaxListeners } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Code, RequestError } from '../../rules/errors.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { failure, toFailure } from '../api/calls/service.ts'
 import { httpStatus } from '../http/gateway-call.ts'
 import { sendJson, sendText } from '../http/reply.ts'

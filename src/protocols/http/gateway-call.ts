@@ -3,8 +3,8 @@
  * and a stream has a sequence of them.
  */
 
-import { Code } from '../../rules/errors.ts'
 import { formatRemoteAddress } from '../../platform/io/underlying-connection.ts'
+import { Code } from '../../rules/errors.ts'
 import { parseTimeout } from '../api/calls/grpc-timeout.ts'
 import type { Identity } from '../api/calls/member-port.ts'
 import {

@@ -7,8 +7,8 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { errorTable, RequestError } from '../../rules/errors.ts'
 import { AlarmType, AlarmTypeName } from '../../generated/etcdserverpb/maintenance.ts'
+import { errorTable, RequestError } from '../../rules/errors.ts'
 import type { Probe } from '../api/calls/probe.ts'
 import { sendNotFound, sendText } from './reply.ts'
 

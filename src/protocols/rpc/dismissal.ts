@@ -1,5 +1,5 @@
-import { rpcTable } from '../../rules/rpc-table.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import { rpcTable } from '../../rules/rpc-table.ts'
 
 /** Which of the present connections to close gracefully. */
 export interface Dismissal {

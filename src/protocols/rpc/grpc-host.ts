@@ -20,8 +20,8 @@ import {
   type UntypedHandleCall,
 } from '@grpc/grpc-js'
 import { assert, unreachable } from '../../base/assert.ts'
-import { Code } from '../../rules/errors.ts'
 import { Clients } from '../../resources/clients.ts'
+import { Code } from '../../rules/errors.ts'
 import { recordedServices } from '../api/calls/recorded.ts'
 import type { HostedMethod, Observer } from '../api/calls/service.ts'
 import { closeDeadConnections } from './dead-connections.ts'

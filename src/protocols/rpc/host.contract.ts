@@ -8,12 +8,12 @@ import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js'
 import { FakeTimers, fakeMemberPort, noopObserver, type Overrides, silentLog } from '../../../test/support/fakes/api.ts'
-import { RequestError } from '../../rules/errors.ts'
 import { KvService, PutRequest, type PutResponseInit, RangeResponse } from '../../generated/etcdserverpb/kv.ts'
 import type { WatchRequest, WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../generated/runtime/service.ts'
 import { hardMaxRequestBytes } from '../../resources/request-size.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { CallRecorder } from '../api/calls/call-record.ts'
 import {
   type BidiStream,

@@ -3,7 +3,6 @@
  * which can already copy all data. It needs no password, so it can also replace root's, and after a restore.
  */
 
-import { RequestError } from '../../rules/errors.ts'
 import { type CallOf, type CallRoutes, serveSignedCalls } from '../../consensus/peer/calls.ts'
 import type { Signing } from '../../consensus/peer/signed-call.ts'
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
@@ -13,6 +12,7 @@ import { toPromise } from '../../protocols/api/calls/member-port.ts'
 import { type Recording, recordRoute } from '../../protocols/api/calls/recorded.ts'
 import type { CallContext } from '../../protocols/api/calls/service.ts'
 import type { Client } from '../../resources/clients.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Member } from '../member/member.ts'
 
 export interface AccessCallsOptions {

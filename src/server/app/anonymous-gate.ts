@@ -2,8 +2,6 @@
 import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import { isLoopback } from '../../base/address.ts'
-import { errorTable, RequestError } from '../../rules/errors.ts'
-import { rpcTable } from '../../rules/rpc-table.ts'
 import { ClusterService } from '../../generated/etcdserverpb/cluster.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
@@ -12,6 +10,8 @@ import { getUnderlyingConnection } from '../../platform/io/underlying-connection
 import { getVerifiedCommonName } from '../../platform/tls/accept.ts'
 import { type CallContext, type HostedService, hostMethod } from '../../protocols/api/calls/service.ts'
 import { sendText } from '../../protocols/http/reply.ts'
+import { errorTable, RequestError } from '../../rules/errors.ts'
+import { rpcTable } from '../../rules/rpc-table.ts'
 import type { Host } from '../member/host.ts'
 import type { CertificatePolicy } from '../replica/lent-certificate.ts'
 

@@ -3,7 +3,6 @@
  */
 
 import { isLoopback, isSecureScheme } from '../../base/address.ts'
-import { RequestError } from '../../rules/errors.ts'
 import type { ConsoleReport, ConsoleRequest } from '../../consensus/peer/call-messages.ts'
 import { type CallOf, type CallRoutes, serveCalls } from '../../consensus/peer/calls.ts'
 import type { MemberReportInit } from '../../generated/keelson/diagnostics.ts'
@@ -19,6 +18,7 @@ import { readRoundTrips, SampleRing, sumHistograms } from '../../protocols/conso
 import type { GatewayOptions } from '../../protocols/http/gateway.ts'
 import type { ConsoleRoute } from '../../protocols/http/handler.ts'
 import { sendText } from '../../protocols/http/reply.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Config } from '../config/config.ts'
 import { requiresClientCertificate } from '../config/tls.ts'
 import type { Url } from '../config/urls.ts'

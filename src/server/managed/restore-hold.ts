@@ -6,9 +6,9 @@
  * member that joins, and survives a crash of a member or of the controller.
  */
 
-import { restoreHoldRole } from '../../rules/reserved-roles.ts'
 import { Role } from '../../generated/authpb/auth.ts'
 import { sleep } from '../../platform/io/clock.ts'
+import { restoreHoldRole } from '../../rules/reserved-roles.ts'
 import type { Row } from '../../storage/engine/engine.ts'
 import { spaceKey } from '../../storage/engine/keyspace.ts'
 import type { Host, HostOptions } from '../member/host.ts'

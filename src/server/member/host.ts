@@ -4,7 +4,6 @@
  */
 
 import { hexId } from '../../base/bytes.ts'
-import { RequestError } from '../../rules/errors.ts'
 import type { BoundAddress } from '../../consensus/peer/peer-server.ts'
 import type {
   Call,
@@ -16,6 +15,7 @@ import type {
   RevertForecast,
 } from '../../protocols/api/calls/member-port.ts'
 import { MemberResources } from '../../protocols/api/calls/member-resources.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { BulkJobs } from './bulk/bulk-jobs.ts'
 import { startThread } from './bulk/start-thread.ts'
 import { removeLeftoverCopies, StateCopies } from './bulk/state-copies.ts'

@@ -1,7 +1,7 @@
-import { RequestError } from '../../rules/errors.ts'
 import { AlarmTypeName, type FastPathStatus } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase } from '../../generated/keelson/replica.ts'
 import type { Alarm, Call, HashKv, MaintenancePort, StatusInfo } from '../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../rules/errors.ts'
 import { ifAssigned } from '../../state/cluster/origin.ts'
 import { lowestClusterVersion } from '../../state/cluster/versions.ts'
 import type { BackgroundTasks } from './background/background-tasks.ts'

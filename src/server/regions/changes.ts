@@ -4,11 +4,11 @@
  * first marked as leaving, and stays listed and running until no quorum depends on it.
  */
 
-import { RequestError, throwIfFailed } from '../../rules/errors.ts'
 import type { ConfChangeType } from '../../consensus/raft/conf-state.ts'
 import { hasLogForPromotion } from '../../consensus/raft/quorum-guard.ts'
 import { MemberChange, type MemberChangeInit } from '../../generated/keelson/raft.ts'
 import { Placement } from '../../generated/keelson/regions.ts'
+import { RequestError, throwIfFailed } from '../../rules/errors.ts'
 import { checkAdd, checkPeerUrls, checkPromote } from '../../state/cluster/conf-changes.ts'
 import { memberId } from '../../state/cluster/ids.ts'
 import type { Member, Membership } from '../../state/cluster/membership.ts'

@@ -1,12 +1,12 @@
 /** Checks that a cluster can be a source or a target. */
 import { hexId } from '../../base/bytes.ts'
-import { Code } from '../../rules/errors.ts'
 import { codeOf } from '../../client/errors.ts'
 import { MaintenanceService } from '../../generated/etcdserverpb/maintenance.ts'
 import { ReplicaService } from '../../generated/keelson/replica.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
+import { Code } from '../../rules/errors.ts'
 import { acceptsWrites } from '../../state/cluster/replica-state.ts'
 import { ReplicaError } from './errors.ts'
 

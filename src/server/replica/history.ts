@@ -1,11 +1,11 @@
 /** Checks that two clusters have the same history: by their last change, and by hash. */
 
-import { hasReason } from '../../rules/errors.ts'
 import type { HashComparison } from '../../generated/keelson/replica.ts'
 import { HistoryMismatch } from '../../operations/follower/errors.ts'
 import { checkCompaction, checkHash } from '../../operations/follower/hash-check.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import { isOlderAuth, type RemoteMember } from '../../operations/follower/remote-member.ts'
+import { hasReason } from '../../rules/errors.ts'
 import type { KeyValue } from '../../state/mvcc/types/key-value.ts'
 import { ReplicaError } from './errors.ts'
 import type { LocalCluster } from './local-cluster.ts'

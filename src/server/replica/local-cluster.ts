@@ -1,6 +1,5 @@
 /** Lets the replica's tasks read this cluster's state, propose changes to it, and wait for changes. */
 
-import { RequestError } from '../../rules/errors.ts'
 import { AbortScope } from '../../client/background.ts'
 import { RangeRequest } from '../../generated/etcdserverpb/kv.ts'
 import {
@@ -13,6 +12,7 @@ import { Waiters, type WaitOptions } from '../../operations/follower/waiters.ts'
 import { type Clock, sleep } from '../../platform/io/clock.ts'
 import type { Span } from '../../platform/telemetry/tracing.ts'
 import { type CommandRequest, toPromise } from '../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../rules/errors.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import type { RangeResult } from '../../state/mvcc/types/requests.ts'
 import { decodeRow } from '../../state/mvcc/types/row.ts'

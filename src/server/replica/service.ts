@@ -1,11 +1,11 @@
 /** The `keelson.replica.Replica` service. Any user may read the status. Everything else needs the root role. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { Code, RequestError } from '../../rules/errors.ts'
 import { redactValue } from '../../base/redact.ts'
 import type { ReplicaService, ReplicaStatusInit } from '../../generated/keelson/replica.ts'
 import { whenAuthorized } from '../../protocols/api/calls/authorization.ts'
 import { failure, type Handlers, type UnaryCall } from '../../protocols/api/calls/service.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { parseUrls } from '../config/urls.ts'
 import type { Host } from '../member/host.ts'
 import { ReplicaError } from './errors.ts'

@@ -11,7 +11,6 @@
  */
 
 import { assertCount } from '../../base/bookkeeping.ts'
-import { hasReason, RequestError } from '../../rules/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
 import {
@@ -24,6 +23,7 @@ import { NotSent } from '../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
 import type { CommandResults } from '../../protocols/api/calls/member-port.ts'
+import { hasReason, RequestError } from '../../rules/errors.ts'
 import type { Caller } from '../../state/auth/auth-store.ts'
 import { acceptsWrites, hasSource, isCopying, isPaused } from '../../state/cluster/replica-state.ts'
 import { isWaitingForTarget } from '../../state/cluster/replica-status.ts'

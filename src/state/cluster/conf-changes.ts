@@ -6,9 +6,9 @@
  * only the proposer runs it (`--strict-reconfig-check`).
  */
 
-import type { Reason } from '../../rules/errors.ts'
 import { majoritySize } from '../../consensus/raft/quorum.ts'
 import type { Member } from '../../generated/etcdserverpb/cluster.ts'
+import type { Reason } from '../../rules/errors.ts'
 
 /** The membership state that the checks read. */
 export interface Members {

@@ -12,8 +12,8 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { Reason } from '../../rules/errors.ts'
 import { stringHeapBytes } from '../../base/string-size.ts'
+import type { Reason } from '../../rules/errors.ts'
 import type { RowCounter } from '../../storage/engine/applied.ts'
 import type { Engine, Row, WriteOp } from '../../storage/engine/engine.ts'
 import { idKey, parseIdKey, spaceRange } from '../../storage/engine/keyspace.ts'

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Failure } from '../../platform/command-line/failure.ts'
 import { parseFlags } from '../../platform/command-line/flags.ts'
+import { referencePage } from './help/reference-page.ts'
 import { program } from './program.ts'
 import { globalFlags } from './shared/global-flags.ts'
 import { commandHelp, findCommand, formatHelp, optionsHelp } from './shared/program.ts'
-import { referencePage } from './help/reference-page.ts'
 
 function helpText(...words: string[]): string {
   const asked = findCommand(program, words)

@@ -1,12 +1,12 @@
 /** Metrics of `keelson grpc-proxy` itself: the same gRPC call metrics as a member has, and watch coalescing counts. */
 
-import { codeNames } from '../../rules/errors.ts'
 import { services } from '../../generated/services.ts'
 import { GrpcMethodCells, streamType } from '../../platform/telemetry/grpc-metrics.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { proxyMetricTable } from '../../platform/telemetry/metric-table.ts'
 import { createMetricSet } from '../../platform/telemetry/metrics.ts'
 import type { Observer } from '../../protocols/api/calls/service.ts'
+import { codeNames } from '../../rules/errors.ts'
 import type { ReloadStatus } from '../../server/tls-policy/client-tls.ts'
 import type { WatchedRanges } from '../proxy/watch/watched-ranges.ts'
 

@@ -1,8 +1,8 @@
 /** Health checks of the cluster through this proxy. */
 
 import { errorMessage } from '../../base/error-message.ts'
-import { type Reason, RequestError } from '../../rules/errors.ts'
 import type { Client } from '../../client/client.ts'
+import { type Reason, RequestError } from '../../rules/errors.ts'
 
 const readTimeoutMs = 1_000
 const watchTimeoutMs = 3_000

@@ -1,10 +1,10 @@
 /** A fake member for proxy tests. It has one key space with history, exposes its open watches and can reject tokens. */
 import type * as grpc from '@grpc/grpc-js'
 import { FakeServer, type MethodHandler, unaryHandler } from '../../../test/support/fakes/server.ts'
-import { RequestError } from '../../rules/errors.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
 import type { WatchRequest, WatchResponseInit } from '../../generated/etcdserverpb/watch.ts'
 import { WatchService } from '../../generated/etcdserverpb/watch.ts'
+import { RequestError } from '../../rules/errors.ts'
 
 type WatchStream = grpc.ServerDuplexStream<WatchRequest, WatchResponseInit>
 

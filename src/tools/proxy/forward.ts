@@ -1,7 +1,6 @@
 /** Forwards calls to a member with the caller's token and deadline, and returns the member's response. */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, hasReason, RequestError } from '../../rules/errors.ts'
 import { callError, isInterruption, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
 import type { CallOptions } from '../../client/options.ts'
 import { recoveryOf } from '../../client/retry.ts'
@@ -15,6 +14,7 @@ import {
   type ResponseStream,
   type UnaryCall,
 } from '../../protocols/api/calls/service.ts'
+import { Code, hasReason, RequestError } from '../../rules/errors.ts'
 
 /** A member's default request timeout, for which the call would have waited there. */
 const patienceMs = 7_000

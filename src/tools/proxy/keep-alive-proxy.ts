@@ -5,7 +5,6 @@
  * A lease is renewed only when a client requests it: the proxy must not keep a lease alive after its owner is gone.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Code, RequestError } from '../../rules/errors.ts'
 import { callError, codeOf } from '../../client/errors.ts'
 import { retryDelayMs } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'
@@ -16,6 +15,7 @@ import {
   LeaseService,
 } from '../../generated/etcdserverpb/lease.ts'
 import type { BidiStream, Handlers } from '../../protocols/api/calls/service.ts'
+import { Code, RequestError } from '../../rules/errors.ts'
 import { createForwardingHandlers, type Rewrites, toClientError } from './forward.ts'
 
 /** Maximum pending renewals per client. At this limit the client's stream is paused. */

@@ -1,7 +1,7 @@
 /** A tenant that stays at its quota, and keeps trying to exceed it. */
 import assert from 'node:assert/strict'
-import { hasReason } from '../../../src/rules/errors.ts'
 import type { Client } from '../../../src/client/index.ts'
+import { hasReason } from '../../../src/rules/errors.ts'
 import type { Archiver } from './archiver.ts'
 import { currentRevision, type Site } from './site.ts'
 

@@ -1,5 +1,5 @@
 /** Compensates for the bugs of etcd 3.7 that Keelson does not have, so that everything else can still be compared. */
-import { errorTable } from '../../../src/rules/errors.ts'
+
 import { type Permission, PermissionType } from '../../../src/generated/authpb/auth.ts'
 import {
   AuthRoleGrantPermissionRequest,
@@ -9,6 +9,7 @@ import {
 import { KvService, SortOrder, SortTarget } from '../../../src/generated/etcdserverpb/kv.ts'
 import { ElectionService } from '../../../src/generated/v3electionpb/v3election.ts'
 import { LockService } from '../../../src/generated/v3lockpb/v3lock.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import type { ComparedServer, StepResult } from './compared-server.ts'
 import type { Step } from './step.ts'
 

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Code } from '../../../src/rules/errors.ts'
 import { Client } from '../../../src/client/index.ts'
 import {
   ChangeAction,
@@ -13,6 +12,7 @@ import {
   type SearchRequestInit,
   SearchTarget,
 } from '../../../src/generated/keelson/explorer.ts'
+import { Code } from '../../../src/rules/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'

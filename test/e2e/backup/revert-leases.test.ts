@@ -132,8 +132,12 @@ test('keys with a lease', async (t) => {
   })
 })
 
-test('a revert skips released locks at a member of the previous release, which does not know the rule', withRelease, async (t) => {
-  await using server = await KeelsonProcess.start({ dataDir: testDirectory(t), program: release })
-  await checkLeaseRule(t, server.endpoint, '/app/')
-  await checkReleasedLocks(t, server.endpoint, '/locks/')
-})
+test(
+  'a revert skips released locks at a member of the previous release, which does not know the rule',
+  withRelease,
+  async (t) => {
+    await using server = await KeelsonProcess.start({ dataDir: testDirectory(t), program: release })
+    await checkLeaseRule(t, server.endpoint, '/app/')
+    await checkReleasedLocks(t, server.endpoint, '/locks/')
+  },
+)

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Code } from '../../../src/rules/errors.ts'
 import { AuthorKind, Client, compare, op } from '../../../src/client/index.ts'
+import { Code } from '../../../src/rules/errors.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { eventually } from '../../support/eventually.ts'

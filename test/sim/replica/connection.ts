@@ -1,10 +1,10 @@
 /** A simulated gRPC connection from a replica's member to one process of the remote cluster. */
 
-import { Code, RequestError } from '../../../src/rules/errors.ts'
 import { callError, RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../src/generated/runtime/service.ts'
 import type { CallOptions, Connection, Stream } from '../../../src/operations/follower/connection.ts'
 import { NotSent } from '../../../src/operations/follower/errors.ts'
+import { Code, RequestError } from '../../../src/rules/errors.ts'
 import type { BackupState } from '../../../src/state/etcd-database/open-snapshot.ts'
 import { SimulatedCall } from '../cluster/clients/simulated-call.ts'
 import type { MemberProcess } from '../cluster/member-process.ts'

@@ -1,8 +1,8 @@
 /** Scenarios in which the source or the link to it misbehaves for long. */
 import { defined } from '../../../src/base/assert.ts'
-import { errorTable } from '../../../src/rules/errors.ts'
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { ReplicaPhase, ReplicaService } from '../../../src/generated/keelson/replica.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import { within } from '../cluster/checks/recovery.ts'
 import { auth, CallFailed, Client, catchCallFailed, kv, lease, maintenance } from '../cluster/clients/client.ts'
 import type { World } from '../cluster/world.ts'

@@ -1,8 +1,9 @@
 /** A cluster's users, roles and quotas without a member: the real auth store, and a map of quotas. */
-import { RequestError } from '../../../src/rules/errors.ts'
+
 import type { QuotaLimits } from '../../../src/generated/keelson/quota.ts'
 import { Command, type CommandInit } from '../../../src/generated/keelson/raft.ts'
 import type { AccessState } from '../../../src/operations/access/state.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import { applyAuthCommand } from '../../../src/server/member/state/auth-commands.ts'
 import type { UserChange } from '../../../src/server/member/state/command-table.ts'
 import { AuthStore } from '../../../src/state/auth/auth-store.ts'

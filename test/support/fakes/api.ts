@@ -3,7 +3,6 @@
  * and calls that record their outcome. The `.fixture` suffix keeps this file out of the build.
  */
 
-import { RequestError } from '../../../src/rules/errors.ts'
 import type {
   ClusterPort,
   CommandRequest,
@@ -12,6 +11,7 @@ import type {
   MaintenancePort,
   MemberPort,
 } from '../../../src/protocols/api/calls/member-port.ts'
+import { MemberResources } from '../../../src/protocols/api/calls/member-resources.ts'
 import {
   type BidiStream,
   type Log,
@@ -22,7 +22,7 @@ import {
   toFailure,
   type UnaryCall,
 } from '../../../src/protocols/api/calls/service.ts'
-import { MemberResources } from '../../../src/protocols/api/calls/member-resources.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import { withDeadline } from '../deadline.ts'
 
 export type FakeMemberPort = MemberPort & {

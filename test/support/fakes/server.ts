@@ -1,8 +1,8 @@
 /** A scriptable gRPC server for the client's tests. */
 import * as grpc from '@grpc/grpc-js'
-import { type Reason, RequestError } from '../../../src/rules/errors.ts'
 import { RpcError } from '../../../src/client/errors.ts'
 import type { MethodDefinition, RequestOf, ResponseInitOf } from '../../../src/generated/runtime/service.ts'
+import { type Reason, RequestError } from '../../../src/rules/errors.ts'
 
 type Stream = grpc.ServerDuplexStream<unknown, unknown>
 

@@ -4,13 +4,13 @@
  * connection closes.
  */
 import assert from 'node:assert/strict'
-import { RequestError } from '../../../src/rules/errors.ts'
 import { KvService, PutRequest, RangeRequest } from '../../../src/generated/etcdserverpb/kv.ts'
 import { WatchRequest, WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import { type CallInterceptor, type HostedService, hostService } from '../../../src/protocols/api/calls/service.ts'
 import { kvHandlers } from '../../../src/protocols/api/services/kv.ts'
 import { Flag, FrameType, preface, Setting, uint31Max } from '../../../src/protocols/rpc/http2/frames.ts'
 import { HpackEncoder } from '../../../src/protocols/rpc/http2/hpack-encoder.ts'
+import { RequestError } from '../../../src/rules/errors.ts'
 import { fakeMemberPort } from '../fakes/api.ts'
 import {
   callFields,

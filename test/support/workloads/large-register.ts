@@ -3,10 +3,10 @@
  * chunks. Some writes are followed by a compaction at their own revision, which races with those transfers.
  */
 import assert from 'node:assert/strict'
-import { errorTable } from '../../../src/rules/errors.ts'
 import type { RangeStreamResponse } from '../../../src/generated/etcdserverpb/kv.ts'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { Event, KeyValue } from '../../../src/generated/mvccpb/kv.ts'
+import { errorTable } from '../../../src/rules/errors.ts'
 import { methods, StreamReader, type TestClient } from '../client.ts'
 import type { SeededEntropy } from '../simulated/entropy.ts'
 import { findRegisterViolation, type Input, type Output, type RegisterOperation, type Value } from './register.ts'

@@ -1,12 +1,12 @@
 /** Decides what a pass of the access keeper records and changes. It performs no I/O. */
 import { assert } from '../../../base/assert.ts'
-import { restoreHoldRole } from '../../../rules/reserved-roles.ts'
 import type { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
 import { QuotaLimits } from '../../../generated/keelson/quota.ts'
 import type { Change } from '../../../operations/access/change.ts'
 import { rootName } from '../../../operations/access/declaration.ts'
 import { type AccessPlan, type PasswordCheck, planAccess } from '../../../operations/access/plan.ts'
 import { type AccessState, needsPasswordOf } from '../../../operations/access/state.ts'
+import { restoreHoldRole } from '../../../rules/reserved-roles.ts'
 import type { AccessRecord, ReleaseAccess } from './release-access.ts'
 import { recordRootLogin } from './root-password.ts'
 

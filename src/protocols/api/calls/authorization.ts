@@ -3,8 +3,9 @@
  * cluster internals or can disrupt the cluster. Proposals and key reads are authorized in the layers below the
  * services.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { AlarmAction, type MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Call, Freshness, Identity, MemberPort, RequiredPermission } from './member-port.ts'
 import type { Handlers } from './service.ts'
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, FakeTimers, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { KvService, RangeRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import { WatchService } from '../../../generated/etcdserverpb/watch.ts'
 import { QuotasService } from '../../../generated/keelson/quota.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { CallAdmission } from './call-admission.ts'
 
 function gate(overrides: Overrides = {}) {

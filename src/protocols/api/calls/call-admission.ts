@@ -11,10 +11,10 @@
  * one, and long-lived streams are closed when the member stops.
  */
 import { isUtf8 } from 'node:buffer'
-import { RequestError } from '../../../rules/errors.ts'
-import { rpcTable } from '../../../rules/rpc-table.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import type { MemberPort } from './member-port.ts'
 import { followsLeader, renewalPath, requiresLeader, toRetryable } from './outage.ts'
 import { OutageAdmission } from './outage-admission.ts'

@@ -4,8 +4,9 @@
  * The native gRPC host implements the record on the object that it has for each call anyway. The other hosts wrap their
  * services with `recorded.ts`.
  */
-import type { Code } from '../../../rules/errors.ts'
+
 import type { CallOrigin, Client } from '../../../resources/clients.ts'
+import type { Code } from '../../../rules/errors.ts'
 import type { Call } from './member-port.ts'
 import type { Failure } from './service.ts'
 

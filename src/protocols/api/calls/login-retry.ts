@@ -7,8 +7,9 @@
  *
  * A client with a fixed token, or without credentials, comes back with the same token, and then gets the rejection.
  */
-import { hasReason } from '../../../rules/errors.ts'
+
 import { readToken } from '../../../resources/clients.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Call } from './member-port.ts'
 import { isGoClient } from './outage.ts'
 

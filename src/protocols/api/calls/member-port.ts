@@ -6,7 +6,6 @@
  * them. Infrequent operations return promises.
  */
 
-import type { RequestError } from '../../../rules/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { EditGrowth } from '../../../generated/keelson/explorer.ts'
@@ -15,7 +14,7 @@ import type { Quota, QuotaSetRequest } from '../../../generated/keelson/quota.ts
 import type { Command } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { CallOrigin } from '../../../resources/clients.ts'
-import type { MemberResources } from './member-resources.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type {
   DeleteRangeResult,
@@ -28,6 +27,7 @@ import type {
 } from '../../../state/mvcc/types/requests.ts'
 import type { WatchSink, WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
 import type { QuotaChange } from '../../../state/prefix-quota/quotas.ts'
+import type { MemberResources } from './member-resources.ts'
 
 /** A command as stored in the log, with one case for each kind of change. */
 export type CommandRequest = NonNullable<Command['request']>

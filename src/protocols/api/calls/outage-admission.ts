@@ -1,8 +1,8 @@
-import { RequestError } from '../../../rules/errors.ts'
-import { rpcTable } from '../../../rules/rpc-table.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import type { Call, MemberPort, Outage } from './member-port.ts'
 import {
   followsLeader,

@@ -9,14 +9,14 @@
  * after any error, and its watch stream after any `Unavailable` except `NoLeader`. It retries no other stream.
  */
 
-import { RequestError } from '../../../rules/errors.ts'
-import { rpcTable } from '../../../rules/rpc-table.ts'
 import { type AuthenticateRequest, AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { ClusterService } from '../../../generated/etcdserverpb/cluster.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import { WatchService } from '../../../generated/etcdserverpb/watch.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { rpcTable } from '../../../rules/rpc-table.ts'
 import type { Call, MemberPort, Outage } from './member-port.ts'
 import { routeTxn, TxnRoute } from './txn-route.ts'
 

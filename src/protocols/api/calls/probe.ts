@@ -1,6 +1,7 @@
 /** The member operations that health checks use. */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { RangeRequest } from '../../../generated/etcdserverpb/kv.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Alarm, Call, MemberPort } from './member-port.ts'
 import type { Timers } from './service.ts'
 

@@ -1,8 +1,8 @@
 /** Reports calls to a `CallRecorder`, for hosts that do not do so themselves. This costs one wrapper for each call. */
 import { EventEmitter } from 'node:events'
-import { Code } from '../../../rules/errors.ts'
 import type { MethodDefinition } from '../../../generated/runtime/service.ts'
 import type { Client, Clients } from '../../../resources/clients.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { CallRecord, CallRecorder, ClientSocket, Protocol, StreamRecorder } from './call-record.ts'
 import { DelegatingCall } from './inner-call.ts'
 import {

@@ -8,7 +8,6 @@
  */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorStack } from '../../../base/error-message.ts'
-import { Code, RequestError } from '../../../rules/errors.ts'
 import type {
   MethodDefinition,
   RequestOf,
@@ -16,6 +15,7 @@ import type {
   ServiceDefinition,
 } from '../../../generated/runtime/service.ts'
 import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
 import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 import type { ClientSocket } from './call-record.ts'
 import type { Call } from './member-port.ts'

@@ -22,10 +22,11 @@
  * A member that catches up by a snapshot sees only the result of several changes. A stream there continues if its access
  * was taken away and fully restored in between, as by recreating a certificate's user.
  */
-import { RequestError } from '../../../rules/errors.ts'
-import type { AccessChange } from './access-changes.ts'
+
 import { readToken } from '../../../resources/clients.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { KeyRange, WatchedRange } from '../../../state/mvcc/watch/watch-stream.ts'
+import type { AccessChange } from './access-changes.ts'
 import type { AuthPort, Call, Identity, MemberPort, RequiredPermission } from './member-port.ts'
 import { retries } from './outage.ts'
 import type { ResponseStream } from './service.ts'

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeStream, FakeTimers, fakeMemberPort, noopObserver } from '../../../../test/support/fakes/api.ts'
 import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import {
   type WatchCreateRequestInit as Create,
@@ -11,6 +10,7 @@ import {
   WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { ElectionService } from '../../../generated/v3electionpb/v3election.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
 import { watchHandlers } from '../services/watch.ts'
 import { CallAdmission } from './call-admission.ts'

@@ -1,7 +1,7 @@
 /** Plans the per-key changes of a revert, copy, rename or import. */
 import { defined } from '../../../base/assert.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { EditRequest, Import, Move, Revert } from '../../../generated/keelson/explorer.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { type KeySpan, type KeyspaceReader, notFound, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { type EditPlan, invalid } from './plan.ts'
 

@@ -1,9 +1,9 @@
 /** Handles one call to the Explorer service (proto/keelson/explorer.proto). */
 
-import { Code, RequestError } from '../../../rules/errors.ts'
-import { exactErrorMs } from '../../../rules/revision-time.ts'
 import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type * as Wire from '../../../generated/keelson/explorer.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
+import { exactErrorMs } from '../../../rules/revision-time.ts'
 import { listChanges } from '../../../state/mvcc/explore/changes.ts'
 import { readKeyHistory } from '../../../state/mvcc/explore/history.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'

@@ -2,8 +2,9 @@
  * Matches a pattern against keys and values, with a timeout. The event loop only copies bytes and never compiles the
  * pattern.
  */
-import { Code } from '../../../rules/errors.ts'
+
 import { type SearchRequest, SearchTarget } from '../../../generated/keelson/explorer.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { failure, type Timers } from '../calls/service.ts'
 import {

@@ -2,7 +2,7 @@
  * Runs a search: scans in slices, matches each batch and streams the hits. The total output is bounded, so the search
  * never waits for the client.
  */
-import { Code } from '../../../rules/errors.ts'
+
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import {
   type SearchMatchInit,
@@ -10,6 +10,7 @@ import {
   type SearchResponseInit,
   SearchTarget,
 } from '../../../generated/keelson/explorer.ts'
+import { Code } from '../../../rules/errors.ts'
 import { KeyValueBatch } from '../../../state/mvcc/explore/batch.ts'
 import { type KeyspaceReader, listBytesMax, prefixSpan } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { scan } from '../../../state/mvcc/explore/scan.ts'

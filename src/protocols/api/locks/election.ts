@@ -2,7 +2,7 @@
  * The Election service (v3electionpb). The client at the head of the queue for a name is the leader, and its key holds
  * the value that the leader has proclaimed.
  */
-import { Code } from '../../../rules/errors.ts'
+
 import type { RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
 import type {
   CampaignRequest,
@@ -13,6 +13,7 @@ import type {
   ProclaimResponseInit,
   ResignResponseInit,
 } from '../../../generated/v3electionpb/v3election.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { MemberPort } from '../calls/member-port.ts'
 import { type CallContext, failure, type Handlers, type UnaryCall } from '../calls/service.ts'
 import { respondAsync } from './concurrency-error.ts'

@@ -14,7 +14,6 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { prefixEnd } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { ResponseHeaderInit } from '../../../generated/etcdserverpb/header.ts'
 import {
   type KvService,
@@ -28,6 +27,7 @@ import {
 } from '../../../generated/etcdserverpb/kv.ts'
 import { LeaseGrantRequest, type LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { KeyValueInit } from '../../../generated/mvccpb/kv.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { WatchStream } from '../../../state/mvcc/watch/watch-stream.ts'
 import { callHandler, keepIdentity } from '../calls/inner-call.ts'
 import type { MemberPort } from '../calls/member-port.ts'

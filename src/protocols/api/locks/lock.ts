@@ -1,7 +1,8 @@
 /** The Lock service (v3lockpb). The client at the head of the queue for a name holds the lock while its key exists. */
-import { Code } from '../../../rules/errors.ts'
+
 import { DeleteRangeRequest, type KvService } from '../../../generated/etcdserverpb/kv.ts'
 import type { LockService } from '../../../generated/v3lockpb/v3lock.ts'
+import { Code } from '../../../rules/errors.ts'
 import { callHandler } from '../calls/inner-call.ts'
 import { failure, type Handlers } from '../calls/service.ts'
 import { respondAsync } from './concurrency-error.ts'

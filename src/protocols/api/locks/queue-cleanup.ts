@@ -12,8 +12,9 @@
  *
  * etcd claims no keys, and may be the source of a replica. A replica therefore deletes a key only at the time of the failure.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import type { KvService, RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { callHandler } from '../calls/inner-call.ts'
 import type { MemberPort } from '../calls/member-port.ts'
 import type { CallContext, Handlers, Timer, Timers } from '../calls/service.ts'

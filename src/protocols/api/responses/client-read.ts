@@ -1,10 +1,11 @@
 /** Ties one read to its client's turns and memory. The memory is reserved until `release` is called. */
-import { RequestError } from '../../../rules/errors.ts'
+
 import type { Client } from '../../../resources/clients.ts'
 import { type MemoryUse, type Reservation, smallBytes } from '../../../resources/memory-pool.ts'
 import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import { MemoryTally } from '../../../resources/memory-tally.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { ReadControl } from '../../../state/mvcc/types/requests.ts'
 import type { ResponseStream, UnaryCall } from '../calls/service.ts'
 import { fieldBytes } from './response-layout.ts'

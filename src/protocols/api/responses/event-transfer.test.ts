@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
 import { putOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import {
   type WatchCreateRequestInit,
   WatchRequest,
   WatchResponse,
   type WatchResponseInit,
 } from '../../../generated/etcdserverpb/watch.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
 import { revisionKey } from '../../../storage/engine/keyspace.ts'
 import { type PartWriter, stallTimeoutsMs, type TransferStatus } from '../calls/service.ts'

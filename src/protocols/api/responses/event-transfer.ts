@@ -6,10 +6,10 @@
  * A host without `writeInParts` needs each message whole, so the memory for the whole message is reserved first.
  */
 import { assert } from '../../../base/assert.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { WatchResponse, type WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
 import { type Event, EventType, KeyValue } from '../../../generated/mvccpb/kv.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Change } from '../../../state/mvcc/types/change.ts'
 import { keyRowBytes, writeKeyRow } from '../../../state/mvcc/types/row.ts'
 import type { ListSize, RowPlan } from '../../../state/mvcc/types/row-plan.ts'

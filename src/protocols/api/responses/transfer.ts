@@ -11,9 +11,9 @@
  */
 import { defined } from '../../../base/assert.ts'
 import { assertCount, assertQueue } from '../../../base/bookkeeping.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { smallBytes } from '../../../resources/memory-pool.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { RowBatch, RowPlan } from '../../../state/mvcc/types/row-plan.ts'
 import { type Blocked, stallTimeoutsMs, type Timer, type Timers, type TransferStatus } from '../calls/service.ts'
 import { type ClientRead, reservedChunkBytes, responseChunkBytes } from './client-read.ts'

@@ -2,7 +2,7 @@
  * The Auth service: users, roles, permissions and password authentication. Changes go through the Raft log. Queries are
  * linearizable reads of local state.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import type {
   AuthService,
   AuthUserAddRequest,
@@ -10,6 +10,7 @@ import type {
   AuthUserChangePasswordResponseInit,
 } from '../../../generated/etcdserverpb/auth.ts'
 import type { ResponseHeaderInit } from '../../../generated/etcdserverpb/header.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { header } from '../calls/header.ts'
 import type { CommandRequest, CommandResults, MemberPort } from '../calls/member-port.ts'
 import { type Handlers, runOrFail, type UnaryCall } from '../calls/service.ts'

@@ -1,10 +1,11 @@
 /** The standard health service (grpc.health.v1). It reports on the whole member under the service name ''. */
-import { Code } from '../../../rules/errors.ts'
+
 import {
   type HealthCheckResponseInit,
   type HealthService,
   ServingStatus,
 } from '../../../generated/grpc/health/v1/health.ts'
+import { Code } from '../../../rules/errors.ts'
 import { failure, type Handlers, type ResponseStream } from '../calls/service.ts'
 
 /** Holds the member's serving status and reports it to checks and watchers. */

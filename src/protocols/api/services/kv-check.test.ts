@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
-import type { Reason } from '../../../rules/errors.ts'
 import {
   DeleteRangeRequest,
   PutRequest,
@@ -11,6 +10,7 @@ import {
 import { Command, readCommand } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import { Reader } from '../../../generated/runtime/reader.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import { putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { routeTxn, TxnRoute } from '../calls/txn-route.ts'
 import { checkDeleteRange, checkPut, checkRange, checkRangeStream, checkTxn } from './kv-check.ts'

@@ -1,5 +1,5 @@
 /** Validates KV requests before anything is read or written. Each function returns the first error, in etcd's order. */
-import { RequestError } from '../../../rules/errors.ts'
+
 import {
   type DeleteRangeRequest,
   type PutRequest,
@@ -9,6 +9,7 @@ import {
   SortTarget,
   type TxnRequest,
 } from '../../../generated/etcdserverpb/kv.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { writesKeyTwice } from './txn-keys.ts'
 
 export function checkRange(request: RangeRequest): RequestError | undefined {

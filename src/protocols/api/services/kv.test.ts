@@ -8,17 +8,17 @@ import {
   type Overrides,
 } from '../../../../test/support/fakes/api.ts'
 import { ManualLoop } from '../../../../test/support/fakes/event-loop.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import {
   PutRequest,
   RangeRequest,
   type RangeStreamResponseInit,
   TxnRequest,
 } from '../../../generated/etcdserverpb/kv.ts'
-import { MemberResources } from '../calls/member-resources.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import type { RangeResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
 import type { MemberPort } from '../calls/member-port.ts'
+import { MemberResources } from '../calls/member-resources.ts'
 import { kvHandlers } from './kv.ts'
 
 const header = (revision: number) => ({ clusterId: 12n, memberId: 10n, revision, raftTerm: 3 })

@@ -6,7 +6,6 @@
  */
 
 import { unreachable } from '../../../base/assert.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type {
   DeleteRangeResponseInit,
   KvService,
@@ -18,6 +17,8 @@ import type {
   TxnResponseInit,
 } from '../../../generated/etcdserverpb/kv.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import { putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import type {
   DeleteRangeResult,
   OpResult,
@@ -26,7 +27,6 @@ import type {
   TxnResult,
   WriteResult,
 } from '../../../state/mvcc/types/requests.ts'
-import { putCost, txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { header } from '../calls/header.ts'
 import type { Done, MemberPort, ReadScope } from '../calls/member-port.ts'
 import { sendAll } from '../calls/send-all.ts'

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { LeaseKeepAliveRequest, LeaseKeepAliveResponseInit } from '../../../generated/etcdserverpb/lease.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { CommandRequest, LeasesPort } from '../calls/member-port.ts'
 import { leaseHandlers } from './lease.ts'
 

@@ -3,7 +3,6 @@
  * member that tracks lease expiry) handles them alone. They report a missing lease in the response, not as an error.
  */
 import { assert } from '../../../base/assert.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import {
   type LeaseGrantRequest,
   type LeaseGrantResponseInit,
@@ -14,6 +13,7 @@ import {
   LeaseTimeToLiveResponse,
 } from '../../../generated/etcdserverpb/lease.ts'
 import { smallBytes } from '../../../resources/memory-pool.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { leaseGrantCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { whenAuthorized } from '../calls/authorization.ts'
 import { header } from '../calls/header.ts'

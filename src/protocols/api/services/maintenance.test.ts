@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort, type Overrides } from '../../../../test/support/fakes/api.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import {
   AlarmRequest,
   DowngradeRequest,
   type SnapshotResponseInit,
   StatusResponse,
 } from '../../../generated/etcdserverpb/maintenance.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { maintenanceHandlers } from './maintenance.ts'
 
 const header = { clusterId: 12n, memberId: 10n, revision: 7, raftTerm: 3 }

@@ -1,7 +1,6 @@
 /** The Maintenance service: status, alarms, hashes, defragmentation, snapshots, leadership transfer and downgrades. */
 
 import { createHash } from 'node:crypto'
-import { RequestError } from '../../../rules/errors.ts'
 import type {
   AlarmRequest,
   MaintenanceService,
@@ -11,6 +10,7 @@ import type {
 import { AlarmAction, DowngradeAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { workCost } from '../../../resources/work-scheduler.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { header } from '../calls/header.ts'
 import { type Alarm, AlarmType, type Call, type MemberPort } from '../calls/member-port.ts'
 import { sendAll } from '../calls/send-all.ts'

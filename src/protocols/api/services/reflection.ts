@@ -2,7 +2,7 @@
  * gRPC server reflection, which lets tools such as grpcurl list the services and fetch their definitions. It reveals
  * nothing beyond the source code, so like the health service it needs no authentication.
  */
-import { Code } from '../../../rules/errors.ts'
+
 import { fileDescriptors } from '../../../generated/descriptors.ts'
 import {
   type ServerReflectionRequest,
@@ -10,6 +10,7 @@ import {
   ServerReflectionService,
 } from '../../../generated/grpc/reflection/v1/reflection.ts'
 import type { ServiceDefinition } from '../../../generated/runtime/service.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { Handlers } from '../calls/service.ts'
 import { type DescriptorFile, DescriptorIndex } from './descriptors.ts'
 

@@ -7,8 +7,8 @@
  * Both header blocks are the same few bytes every time.
  */
 
-import { Code } from '../../../rules/errors.ts'
 import { MessageTooLong, messageBytesMax } from '../../../generated/runtime/codec.ts'
+import { Code } from '../../../rules/errors.ts'
 import { type Failure, failure } from '../../api/calls/service.ts'
 import { Flag, FrameType, frameHeaderBytes, writeUint32 } from '../http2/frames.ts'
 import type { Stream } from '../http2/stream.ts'

@@ -1,8 +1,8 @@
 /** Routes a request to its method and parses its gRPC headers, once per distinct header block. */
 
+import type { AnyCodec } from '../../../generated/runtime/service.ts'
 import { Code } from '../../../rules/errors.ts'
 import { type RpcProperties, rpcTable } from '../../../rules/rpc-table.ts'
-import type { AnyCodec } from '../../../generated/runtime/service.ts'
 import { parseTimeout } from '../../api/calls/grpc-timeout.ts'
 import type { HostedMethod, HostedService } from '../../api/calls/service.ts'
 import type { HeaderField } from '../http2/header-field.ts'

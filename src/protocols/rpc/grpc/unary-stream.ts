@@ -1,8 +1,8 @@
 /** Unary calls: one request and one response. A large response is encoded in chunks as the client reads it. */
 
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { Code } from '../../../rules/errors.ts'
 import { freeBuffer } from '../../../base/free-buffer.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { CallOutcome, CallRecord } from '../../api/calls/call-record.ts'
 import type { Blocked } from '../../api/calls/service.ts'
 import { type ChunkedResponse, encodeNextChunk, toFailure, type UnaryCall } from '../../api/calls/service.ts'

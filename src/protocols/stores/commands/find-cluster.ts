@@ -8,8 +8,8 @@ import { mkdir, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import { createLogger } from '../../../platform/telemetry/log.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { StoreUsageError } from './store-command.ts'
 
 const attemptsMax = 30

@@ -6,7 +6,6 @@
  */
 
 import { prefixEnd } from '../../../base/bytes.ts'
-import { Code } from '../../../rules/errors.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import {
   WatchRequest,
@@ -15,6 +14,7 @@ import {
   WatchService,
 } from '../../../generated/etcdserverpb/watch.ts'
 import { type EventInit, EventType } from '../../../generated/mvccpb/kv.ts'
+import { Code } from '../../../rules/errors.ts'
 import { type BidiStream, type RequestListener, type Timer, toFailure } from '../../api/calls/service.ts'
 import { HttpCallContext } from '../../http/http-call-context.ts'
 import type { TextQueue } from '../../http/text-queue.ts'

@@ -5,8 +5,8 @@
  */
 import { completeUrl, localhost, parseTcpAddress } from '../../../base/address.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import { ClusterService, type MemberInit } from '../../../generated/etcdserverpb/cluster.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { rejectConditions } from './conditions.ts'
 import { HttpError, quoteValue } from './http-error.ts'
 import { type RequestContext, RpcError } from './request-context.ts'

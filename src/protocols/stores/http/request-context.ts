@@ -3,10 +3,10 @@
  * apply.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Code, RequestError } from '../../../rules/errors.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseInitOf } from '../../../generated/runtime/service.ts'
 import { findBacklog, type ResponseBacklog } from '../../../platform/io/response-backlog.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
 import { authorizeCurrentAdmin } from '../../api/calls/authorization.ts'
 import type { MemberPort } from '../../api/calls/member-port.ts'
 import { type Recording, recordDenial } from '../../api/calls/recorded.ts'

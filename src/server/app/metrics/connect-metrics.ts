@@ -4,7 +4,6 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { Code } from '../../../rules/errors.ts'
 import { AlarmType, AlarmTypeName } from '../../../generated/etcdserverpb/maintenance.ts'
 import { services } from '../../../generated/services.ts'
 import { realClock } from '../../../platform/io/clock.ts'
@@ -15,6 +14,7 @@ import type { Histogram } from '../../../platform/telemetry/metric-cells.ts'
 import type { Metrics } from '../../../platform/telemetry/metrics.ts'
 import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Observer } from '../../../protocols/api/calls/service.ts'
+import { Code } from '../../../rules/errors.ts'
 import { shortVersion } from '../../../state/cluster/versions.ts'
 import type { Config } from '../../config/config.ts'
 import { type FeatureGate, featureGates } from '../../config/feature-gates.ts'

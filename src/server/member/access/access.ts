@@ -14,13 +14,13 @@
 
 import { randomInt } from 'node:crypto'
 import { defined } from '../../../base/assert.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
 import { hasLowerCost } from '../../../platform/io/bcrypt.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
+import { type AccessChanges, changeOfAllUsers } from '../../../protocols/api/calls/access-changes.ts'
 import {
   type AuthPort,
   type Call,
@@ -31,8 +31,8 @@ import {
   type RequiredPermission,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
-import { type AccessChanges, changeOfAllUsers } from '../../../protocols/api/calls/access-changes.ts'
 import { type CallOrigin, type Clients, readToken } from '../../../resources/clients.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import { type AuthStore, type Caller, rootName } from '../../../state/auth/auth-store.ts'
 import type { Range } from '../../../state/auth/grants.ts'
 import { checkLeasePermission, checkTxnPermission } from '../../../state/auth/permission-checks.ts'

@@ -1,7 +1,7 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts'
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type {
   RangeRequest,

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { sleep } from '../../../platform/io/clock.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { CorruptionCheck, type CorruptionCheckOptions } from './corruption-check.ts'
 
 const own = { hash: 77, compactRevision: 5, hashRevision: 9, revision: 9 }

@@ -16,10 +16,10 @@
  */
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { HashKVResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { KvHash } from '../../../state/mvcc/hash/hash-kv.ts'
 import { Vote } from '../history/vote.ts'
 import type { PeerLink } from '../peers/peer-link.ts'

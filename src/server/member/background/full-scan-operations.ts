@@ -2,9 +2,10 @@
  * Operations that read a member's entire state: hashing, defragmentation and backups. They are timed and counted while
  * they run.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { MaintenancePort } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { openEtcdSnapshot } from '../../../state/etcd-database/snapshot.ts'
 import type { HashOffload, KvHash } from '../../../state/mvcc/hash/hash-kv.ts'
 import type { BulkJobs } from '../bulk/bulk-jobs.ts'

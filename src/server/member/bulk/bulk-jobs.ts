@@ -1,9 +1,9 @@
 /** Runs a process's bulk jobs, and bounds their memory. At most one job scans a copy, and one verifies a snapshot. */
 import { errorMessage } from '../../../base/error-message.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { memberItself } from '../../../resources/clients.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { type Applied, encodeApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'

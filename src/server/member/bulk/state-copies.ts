@@ -5,11 +5,11 @@
 
 import { join } from 'node:path'
 import { defined } from '../../../base/assert.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import { errorCode, type Files, readFreeBytes } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { type Applied, readApplied } from '../../../storage/engine/applied.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import { StorageError } from '../../../storage/engine/storage-error.ts'

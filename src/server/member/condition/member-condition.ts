@@ -1,5 +1,5 @@
-import { type Reason, RequestError } from '../../../rules/errors.ts'
 import type { Outage } from '../../../protocols/api/calls/member-port.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { type Condition, errorOf, findDenial, type Permits, permitsOf } from './permits.ts'
 import { type Action, conditionsOf, type Facts, type Finding, initialFacts, seeksHelp, step } from './transitions.ts'
 

@@ -1,5 +1,5 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { CallHandlers, CallName } from '../../../consensus/peer/calls.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { toUnavailableError } from '../../../state/mvcc/types/store-closed.ts'
 import type { StateMachine } from '../state/state-machine.ts'
 import type { HistoryCheck } from './history-check.ts'

@@ -1,5 +1,5 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { ResponseOf } from '../../../consensus/peer/calls.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { hashPage, type PageHash, type PageRequest } from '../../../state/mvcc/hash/hash-page.ts'
 import {
   hashSample,

@@ -6,9 +6,9 @@
 
 import { defined } from '../../../base/assert.ts'
 import { assertCount } from '../../../base/bookkeeping.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import type { Renewal } from '../../../consensus/peer/call-messages.ts'
 import type { LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import type { Access } from '../access/access.ts'
 import { limits } from '../limits.ts'
 import type { Leadership } from '../members/leadership.ts'

@@ -14,10 +14,10 @@
  */
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
 import { type CommandRequest, toPromise } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { LeaseExpiryTracker, type RemainingTime } from '../../../state/lease/expiry.ts'
 import type { Lease, Leases } from '../../../state/lease/leases.ts'
 import { limits } from '../limits.ts'

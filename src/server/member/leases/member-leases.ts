@@ -1,5 +1,5 @@
-import { hasReason } from '../../../rules/errors.ts'
 import type { Call, LeasesPort, LeaseTimeToLive } from '../../../protocols/api/calls/member-port.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Access } from '../access/access.ts'
 import type { Finish } from '../loop/proposals.ts'
 import { writtenRevision } from '../loop/written-revision.ts'

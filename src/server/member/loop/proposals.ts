@@ -26,11 +26,11 @@
 
 import { assert } from '../../../base/assert.ts'
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import type { RequestError } from '../../../rules/errors.ts'
 import { Slab } from '../../../base/slab.ts'
 import { Command, type CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import {
   buildCommandPrefix,
   hasProposalId,

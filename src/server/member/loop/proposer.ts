@@ -3,12 +3,12 @@
  * loop iteration, resends those that may be lost, and fails timed-out writes with etcd's errors.
  */
 
-import { RequestError } from '../../../rules/errors.ts'
 import type { RawNode } from '../../../consensus/raft/raw-node.ts'
 import type { DropReason, Role } from '../../../consensus/raft/ready.ts'
 import type { CommandHeader } from '../../../generated/keelson/raft.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { limits } from '../limits.ts'
 import type { EntrySpans, LogPosition } from '../tracing/entry-spans.ts'

@@ -7,11 +7,12 @@
  *
  * Quorum checks have rounds of their own, because with early commit a round of reads can wait for a follower's disk.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { isQuorumCheck, quorumCheckSuffix } from '../../../consensus/raft/read-index.ts'
 import type { ReadState } from '../../../consensus/raft/ready.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 
 type Finish = (error: RequestError | undefined, result: undefined) => void
 

@@ -9,13 +9,13 @@
  */
 
 import { assertQueue } from '../../../base/bookkeeping.ts'
-import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
 import type { CallOrigin, Client } from '../../../resources/clients.ts'
 import { FairQueue } from '../../../resources/fair-queue.ts'
-import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { limits } from '../limits.ts'
 import type { Finish } from './proposals.ts'
 import { WriteWindow } from './write-window.ts'

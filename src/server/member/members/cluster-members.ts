@@ -1,10 +1,10 @@
 /** Lists and changes cluster members for callers, and reacts to applied membership changes. */
 
 import { hexId } from '../../../base/bytes.ts'
-import { type Reason, throwIfFailed } from '../../../rules/errors.ts'
 import { hasLogForPromotion } from '../../../consensus/raft/quorum-guard.ts'
 import { MemberChangeKind } from '../../../generated/keelson/lifecycle.ts'
 import type { Call, ClusterPort, MemberInfo } from '../../../protocols/api/calls/member-port.ts'
+import { type Reason, throwIfFailed } from '../../../rules/errors.ts'
 import { checkPeerUrls } from '../../../state/cluster/conf-changes.ts'
 import type { Access } from '../access/access.ts'
 import { memberRequestTimeoutMs } from '../member-config.ts'

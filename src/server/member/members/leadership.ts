@@ -1,7 +1,6 @@
 /** Transfers leadership, forwards calls to the leader, and waits for leader changes. */
 
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import {
   type CallOf,
   isRelayed,
@@ -15,6 +14,7 @@ import { type Fitness, rankSuccessors } from '../../../consensus/raft/successors
 import type { Clock } from '../../../platform/io/clock.ts'
 import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import type { Consensus } from '../loop/consensus.ts'
 import type { PeerLink } from '../peers/peer-link.ts'

@@ -11,7 +11,6 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { causeMessage, errorMessage } from '../../../base/error-message.ts'
-import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import { SerialQueue } from '../../../base/serial-queue.ts'
 import type { ConfChangeV1 } from '../../../consensus/raft/conf-state.ts'
 import type { ProposeResult } from '../../../consensus/raft/ready.ts'
@@ -26,6 +25,7 @@ import { podFromPeerUrl } from '../../../platform/kubernetes/stateful-set-pod.ts
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { traceIds } from '../../../platform/telemetry/trace-ids.ts'
 import type { Span, Tracer } from '../../../platform/telemetry/tracing.ts'
+import { type Reason, RequestError, throwIfFailed } from '../../../rules/errors.ts'
 import {
   checkAdd,
   checkPeerUrls,

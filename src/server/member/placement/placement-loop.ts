@@ -4,9 +4,9 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import type { RequestOf } from '../../../consensus/peer/calls.ts'
 import type { Timer } from '../../../platform/io/clock.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { SlowCause } from '../condition/transitions.ts'
 import type { LogFlush } from '../loop/log.ts'
 import type { MemberParts } from '../member-parts.ts'

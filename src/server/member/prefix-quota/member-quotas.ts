@@ -1,7 +1,6 @@
 /** Serves the quota RPCs on this member. */
 
 import { prefixEnd } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { formatKey } from '../../../base/format-key.ts'
 import type { Quota, QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import {
@@ -11,6 +10,7 @@ import {
   type QuotasPort,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { checkQuota } from '../../../state/prefix-quota/quota-check.ts'
 import type { QuotaChange } from '../../../state/prefix-quota/quotas.ts'
 import type { Access } from '../access/access.ts'

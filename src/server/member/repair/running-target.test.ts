@@ -7,8 +7,8 @@ import { flipBit } from '../../../../test/support/flip-bit.ts'
 import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { listSegments } from '../../../storage/wal/reader.ts'
 
 const shortLog = { snapshotCount: 5, snapshotCatchupEntries: 1 }

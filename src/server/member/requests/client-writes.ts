@@ -1,4 +1,3 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { AuthRoleGrantPermissionRequest } from '../../../generated/etcdserverpb/auth.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
@@ -9,8 +8,9 @@ import {
   type Done,
   toPromise,
 } from '../../../protocols/api/calls/member-port.ts'
-import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { MemberResources } from '../../../protocols/api/calls/member-resources.ts'
+import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { exceedsAuthRowLimit } from '../../../state/auth/row-limit.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'
 import type { Access } from '../access/access.ts'

@@ -14,9 +14,10 @@
  * gave, and repeating it completes the change. Temporary permissions could cover the range in step 2, but a crash would
  * leave them behind, and a later revocation of the range would miss them.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { type Permission, PermissionType } from '../../../generated/authpb/auth.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 
 /**
  * Runs steps 2 and 3.

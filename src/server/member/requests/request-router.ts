@@ -1,6 +1,6 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
 import type { Call, CommandRequest, Done, ReadScope } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import { acceptsWrites, isCopying, isSendingToTarget } from '../../../state/cluster/replica-state.ts'
 import type { MemberCondition } from '../condition/member-condition.ts'

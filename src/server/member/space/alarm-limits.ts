@@ -9,10 +9,10 @@
  */
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
-import { parseSpaceLimit, type SpaceLimit, spaceLimits } from '../../../rules/space-limits.ts'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { parseSpaceLimit, type SpaceLimit, spaceLimits } from '../../../rules/space-limits.ts'
 import { stateNames } from '../data-files.ts'
 
 export interface AlarmLimitsOptions {

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { setImmediate as eventLoopTurn } from 'node:timers/promises'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SimulatedDisk } from '../../../../test/support/simulated/disk.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { type AutoCompaction, AutoCompactor } from './auto-compactor.ts'
 
 const minuteMs = 60_000

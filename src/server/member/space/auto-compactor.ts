@@ -9,8 +9,9 @@
  * Every member samples but only the leader compacts, so a leader change causes no delay. A revision that the previous
  * leader already compacted counts as success.
  */
-import type { RequestError } from '../../../rules/errors.ts'
+
 import type { Timer } from '../../../platform/io/clock.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import { RevisionSamples, type RevisionSamplesOptions } from './revision-samples.ts'
 
 export type AutoCompaction =

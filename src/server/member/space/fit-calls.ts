@@ -1,6 +1,7 @@
 /** The peer calls of `--compact-to-fit`. */
-import { hasReason } from '../../../rules/errors.ts'
+
 import type { PeerCaller } from '../../../consensus/peer/calls.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { PeerLink } from '../peers/peer-link.ts'
 import type { FitCompaction } from './fit-plan.ts'
 import type { MemoryLimits } from './memory-budget.ts'

@@ -14,9 +14,9 @@
  * A new leader needs nothing from its predecessor, because each plan is made from the store alone.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { AlarmType } from '../../../generated/etcdserverpb/maintenance.ts'
 import { type RevertForecast, toPromise } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { countsAsNew } from '../../../state/cluster/fit-settings.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { acceptsWrites } from '../../../state/cluster/replica-state.ts'

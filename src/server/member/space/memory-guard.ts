@@ -1,10 +1,11 @@
-import { RequestError } from '../../../rules/errors.ts'
 import type { Call, CommandRequest } from '../../../protocols/api/calls/member-port.ts'
 import type { MemoryPool } from '../../../resources/memory-pool.ts'
 import { HistoryHoldsMemory, rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
 import { createKeyCounter } from '../../../state/mvcc/read/range-size.ts'
+import { txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import type { RequestOp } from '../../../state/mvcc/types/requests.ts'
 import {
   deletedKeyHeapBytes,
@@ -12,7 +13,6 @@ import {
   rewriteCopies,
   writeMemoryBytesMax,
 } from '../../../state/mvcc/write/write-memory.ts'
-import { txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
 import { rulesOf } from '../state/command-table.ts'
 import { deleteHeapBytes, type HeapEstimate, txnHeapBytes } from '../state/request-memory.ts'
 import type { StateMachine } from '../state/state-machine.ts'

@@ -5,9 +5,10 @@
  * The first compaction for a request frees only what it lacks. Concurrent writes can take that memory again, so each further
  * one frees a margin too, which grows with the shortfall.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import type { Call } from '../../../protocols/api/calls/member-port.ts'
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { RequestOp } from '../../../state/mvcc/types/requests.ts'
 import { requestTimeoutMs } from '../member-config.ts'
 import type { MemberParts } from '../member-parts.ts'

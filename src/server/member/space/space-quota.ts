@@ -18,11 +18,11 @@
  * another compaction could take forever, because under the alarm no put creates a new revision to compact at.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
-import type { SpaceLimit } from '../../../rules/space-limits.ts'
 import { AlarmAction } from '../../../generated/etcdserverpb/maintenance.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import { RequestError } from '../../../rules/errors.ts'
+import type { SpaceLimit } from '../../../rules/space-limits.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 
 interface SpaceUsage {

@@ -6,8 +6,6 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import { errorTable, hasReason } from '../../../rules/errors.ts'
-import { formatMemberAddCommand } from '../../../rules/member-add-command.ts'
 import { PeerAuthenticator } from '../../../consensus/peer/authenticator.ts'
 import { sendCall } from '../../../consensus/peer/calls.ts'
 import { PeerCallError, PeerClient } from '../../../consensus/peer/peer-client.ts'
@@ -18,6 +16,8 @@ import { type Clock, sleep } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import { resolveUrlHosts } from '../../../platform/io/resolved-urls.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { errorTable, hasReason } from '../../../rules/errors.ts'
+import { formatMemberAddCommand } from '../../../rules/member-add-command.ts'
 import { encodeConfState } from '../../../state/cluster/conf-state-record.ts'
 import { Membership, type NewMember } from '../../../state/cluster/membership.ts'
 import { isCompatibleWithCluster, parseVersion } from '../../../state/cluster/versions.ts'

@@ -2,8 +2,9 @@
  * Returns the error if an alarm blocks a command. CORRUPT blocks every change, and NOSPACE blocks growth. CORRUPT takes
  * precedence, and both are checked before the caller's permissions.
  */
-import type { Reason } from '../../../rules/errors.ts'
+
 import { AlarmType, type CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { Alarms } from '../../../state/cluster/alarms.ts'
 import { isDataWrite, quotaCost } from './command-table.ts'
 

@@ -1,6 +1,6 @@
-import type { RequestError } from '../../../rules/errors.ts'
 import type { ConfChange, ConfState } from '../../../consensus/raft/conf-state.ts'
 import type { Span } from '../../../platform/telemetry/tracing.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { Excess } from '../../../state/mvcc/types/requests.ts'
 import type { PendingRequest } from '../loop/proposals.ts'
 import type { EntrySpans } from '../tracing/entry-spans.ts'

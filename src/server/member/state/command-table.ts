@@ -5,9 +5,10 @@
  * The columns `permission`, `changes`, `growth` and `minLevel` decide whether a committed entry takes effect. Changing
  * them for a released command needs a new protocol level.
  */
-import type { Reason } from '../../../rules/errors.ts'
+
 import type { Attributes } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { Caller } from '../../../state/auth/auth-store.ts'
 import {
   checkDeletePermission,

@@ -1,7 +1,7 @@
 /** What the state machine reports, as data. A successful put, delete or transaction produces no event. */
 
-import type { Reason } from '../../../rules/errors.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { Lease } from '../../../state/lease/leases.ts'
 import type { EngineFlush } from '../../../storage/engine/write-behind.ts'
 

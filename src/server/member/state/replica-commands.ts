@@ -4,7 +4,6 @@
  */
 
 import { hexId } from '../../../base/bytes.ts'
-import type { Reason } from '../../../rules/errors.ts'
 import {
   type LargeRevision,
   ReplicaPhase,
@@ -14,6 +13,7 @@ import {
 } from '../../../generated/keelson/replica.ts'
 import type { Event } from '../../../generated/mvccpb/kv.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { Reason } from '../../../rules/errors.ts'
 import type { AuthStore } from '../../../state/auth/auth-store.ts'
 import type { Membership } from '../../../state/cluster/membership.ts'
 import { promoteOrigin, unbounded } from '../../../state/cluster/origin.ts'

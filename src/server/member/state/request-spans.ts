@@ -1,9 +1,9 @@
 /** The child spans that etcd creates for a call, with etcd's names, events and attributes. */
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
-import type { RequestError } from '../../../rules/errors.ts'
 import type { Attributes, Span } from '../../../platform/telemetry/tracing.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import type { RequestError } from '../../../rules/errors.ts'
 import type { RangeRequest, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 import type { Finish } from '../loop/proposals.ts'
 import {

@@ -13,7 +13,6 @@
  */
 
 import { assert } from '../../../base/assert.ts'
-import { type Reason, RequestError } from '../../../rules/errors.ts'
 import { decodeConfChange, MalformedConfChange } from '../../../consensus/raft/conf-change-codec.ts'
 import { type ConfState, isConfChangeV1, toConfChangeV2 } from '../../../consensus/raft/conf-state.ts'
 import type { Entry } from '../../../consensus/raft/entry.ts'
@@ -22,6 +21,7 @@ import type { QuotaSetRequest } from '../../../generated/keelson/quota.ts'
 import { type Command, MemberChange } from '../../../generated/keelson/raft.ts'
 import { DecodeError } from '../../../generated/runtime/codec.ts'
 import type { CommandRequest } from '../../../protocols/api/calls/member-port.ts'
+import { type Reason, RequestError } from '../../../rules/errors.ts'
 import type { AuthStore, Caller } from '../../../state/auth/auth-store.ts'
 import type { AlarmType as AlarmKind, Alarms } from '../../../state/cluster/alarms.ts'
 import {

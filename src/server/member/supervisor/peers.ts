@@ -2,7 +2,6 @@
 
 import { hexId } from '../../../base/bytes.ts'
 import { toError } from '../../../base/error-message.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { shape } from '../../../base/shape.ts'
 import {
   type CallHandler,
@@ -27,6 +26,7 @@ import type { Clock, Timer } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
 import type { Tracer } from '../../../platform/telemetry/tracing.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Member as MemberRow } from '../../../state/cluster/membership.ts'
 import { encodeVersion, ProtocolLevel } from '../../../state/cluster/protocol-level.ts'
 import type { InitialMember, MemberIdentity } from '../directory/bootstrap.ts'

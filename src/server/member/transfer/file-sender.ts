@@ -9,10 +9,10 @@
  */
 import { join } from 'node:path'
 import { hexId } from '../../../base/bytes.ts'
-import { RequestError } from '../../../rules/errors.ts'
 import { type Clock, sleep, type Timer } from '../../../platform/io/clock.ts'
 import type { Files } from '../../../platform/io/files.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { checkpointFileName } from '../../../storage/engine/checkpoint-file.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
 import type { StateCopies, StateCopy } from '../bulk/state-copies.ts'

@@ -4,10 +4,10 @@
  * a lease only once it has no keys.
  */
 import { hexId } from '../../../base/bytes.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import { forEachLimited } from '../../../operations/follower/tasks.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { unknownTtlSeconds } from '../../../state/cluster/replica-state.ts'
 import { ReplicaError } from '../errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'

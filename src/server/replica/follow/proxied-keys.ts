@@ -3,7 +3,6 @@
  * replica keep working. Permissions are still checked here.
  */
 
-import { RequestError } from '../../../rules/errors.ts'
 import { KvService, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { FilterType, type WatchRequestInit, type WatchResponse } from '../../../generated/etcdserverpb/watch.ts'
 import { EventType } from '../../../generated/mvccpb/kv.ts'
@@ -11,6 +10,7 @@ import type { RemoteCluster } from '../../../operations/follower/remote-cluster.
 import type { RemoteMember, WatchStream as SourceWatch } from '../../../operations/follower/remote-member.ts'
 import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts'
 import { onlyCompares } from '../../../protocols/api/calls/txn-route.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { KeyspaceReader } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import type { RangeRequest, RangeResult, TxnResult } from '../../../state/mvcc/types/requests.ts'
 import type {

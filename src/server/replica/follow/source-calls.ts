@@ -1,11 +1,11 @@
 /** Sends clients' requests to the source, and converts its failures to errors for those clients. */
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code, RequestError } from '../../../rules/errors.ts'
 import { codeOf, isTransient } from '../../../client/errors.ts'
 import { isAccessDenied, NotSent } from '../../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
+import { Code, RequestError } from '../../../rules/errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 
 /** The delay before a request that did not take effect is sent again. */

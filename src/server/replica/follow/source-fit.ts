@@ -1,11 +1,11 @@
 /** Asks the source about its `--compact-to-fit`. A replica's own flags and limits say nothing about the source's. */
 import { BrokenInvariant } from '../../../base/assert.ts'
-import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
 import { ExplorerService } from '../../../generated/keelson/explorer.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import type { RevertForecast } from '../../../protocols/api/calls/member-port.ts'
+import { Code } from '../../../rules/errors.ts'
 import { countsAsNew, listVoterSettings, wasIfNewActive } from '../../../state/cluster/fit-settings.ts'
 import type { LeaderContext } from '../leader-context.ts'
 

@@ -2,12 +2,13 @@
  * Renews leases at the source. Followers forward renewals to their leader as usual, so the source sees one keep-alive
  * stream.
  */
-import { hasReason, RequestError } from '../../../rules/errors.ts'
+
 import { LeaseService } from '../../../generated/etcdserverpb/lease.ts'
 import type { ReplicaState } from '../../../generated/keelson/replica.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../../operations/follower/remote-member.ts'
 import type { LeasesPort } from '../../../protocols/api/calls/member-port.ts'
+import { hasReason, RequestError } from '../../../rules/errors.ts'
 import { hasSource, isPaused } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { isSameReplica } from './fence.ts'

@@ -4,8 +4,8 @@
  * wait and share the next request.
  */
 
-import { hasReason } from '../../../rules/errors.ts'
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { isCopying } from '../../../state/cluster/replica-state.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { readFromSource } from './source-calls.ts'

@@ -5,7 +5,6 @@
 
 import { backOffMs } from '../../../base/back-off.ts'
 import { hexId } from '../../../base/bytes.ts'
-import { Code } from '../../../rules/errors.ts'
 import { formatByteSize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaPhase, ReplicaState } from '../../../generated/keelson/replica.ts'
@@ -18,6 +17,7 @@ import { messageBytesMax } from '../../../operations/follower/revision-stream.ts
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { BackupState } from '../../../state/etcd-database/open-snapshot.ts'
 import { spaceOf } from '../../../storage/engine/keyspace.ts'
 import { checkEndpoints } from '../check-remote.ts'

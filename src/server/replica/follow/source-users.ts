@@ -4,10 +4,11 @@
  * The source sees only the replica's own user, so the replica checks the permissions of the requests that it proxies.
  * A diverged replica copies no users, and so it must stop proxying once the source's users differ from its own.
  */
-import { RequestError } from '../../../rules/errors.ts'
+
 import type { RemoteCluster } from '../../../operations/follower/remote-cluster.ts'
 import { type AuthStatus, isSameAuth } from '../../../operations/follower/remote-member.ts'
 import { remotePollIntervalMs } from '../../../operations/follower/state-poller.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { LocalCluster } from '../local-cluster.ts'
 import { readFromSource } from './source-calls.ts'
 

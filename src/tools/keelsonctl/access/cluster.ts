@@ -1,5 +1,5 @@
 /** Reads and changes a cluster's users, roles and quotas through the client API, which etcd also has apart from quotas. */
-import { Code, hasReason } from '../../../rules/errors.ts'
+
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
@@ -14,6 +14,7 @@ import {
   needsPasswordOf,
   type UserState,
 } from '../../../operations/access/state.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { rethrowExplorerError } from '../shared/explorer.ts'
 
 const auth = AuthService.methods

@@ -1,5 +1,5 @@
 /** The `access` commands: `diff`, `apply` and `export`. They load the planner and the parsers only when they run. */
-import { RequestError } from '../../../rules/errors.ts'
+
 import { formatName } from '../../../base/format-key.ts'
 import { type Change, describeChange } from '../../../operations/access/change.ts'
 import type { AccessPlan } from '../../../operations/access/plan.ts'
@@ -7,6 +7,7 @@ import { needsPasswordOf } from '../../../operations/access/state.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { findPasswordProblem, findPasswordWarning } from '../../../platform/io/password-text.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command, type Group } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'

@@ -1,12 +1,12 @@
 /** `archive list` and `archive verify`. */
 
-import { describeOrigin } from '../../../rules/describe-origin.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import type { Archive } from '../../../operations/archive/archive.ts'
 import type { GenerationExtent } from '../../../operations/archive/chain.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
+import { describeOrigin } from '../../../rules/describe-origin.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { identity } from '../shared/encryption-flags.ts'

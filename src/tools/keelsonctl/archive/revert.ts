@@ -1,14 +1,14 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
-import { hasReason } from '../../../rules/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
-import { command } from '../shared/command.ts'
-import { readConnectedCluster } from '../revert/connected-cluster.ts'
-import { parseKeyArgument } from '../shared/explorer.ts'
-import { checkRevertArguments, revertFlags } from '../revert/preview.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { txnKeysMax } from '../revert/batches.ts'
+import { readConnectedCluster } from '../revert/connected-cluster.ts'
 import { backupRevertFlags, revertKeys } from '../revert/keys.ts'
+import { checkRevertArguments, revertFlags } from '../revert/preview.ts'
+import { command } from '../shared/command.ts'
+import { parseKeyArgument } from '../shared/explorer.ts'
 import { readArchivedKeys } from './diff.ts'
 import {
   archiveHelp,

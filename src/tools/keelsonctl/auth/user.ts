@@ -1,15 +1,15 @@
 /** The `user` commands. */
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, text } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
-import { formatPermissions, permissionJson } from './role.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command, type Group } from '../shared/command.ts'
 import { callAndPrint, messageReport } from '../shared/message-report.ts'
 import type { Session } from '../shared/session.ts'
+import { formatPermissions, permissionJson } from './role.ts'
 
 const { methods } = AuthService
 

@@ -9,8 +9,8 @@ import { showProgress } from '../../../platform/command-line/progress.ts'
 import { command, type Group } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import { httpGet } from '../shared/member-http.ts'
-import { type LoadResult, runPuts } from './put-load.ts'
 import type { Session } from '../shared/session.ts'
+import { type LoadResult, runPuts } from './put-load.ts'
 
 type Load = 's' | 'm' | 'l' | 'xl'
 

@@ -1,15 +1,15 @@
 /** The `region` commands: `list`, `add`, `promote` and `remove`. */
 
-import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { type Region, type RegionsResponse, RegionsService } from '../../../generated/keelson/region_admin.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { text } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
-import { readPeerUrl } from './member.ts'
+import { Code } from '../../../rules/errors.ts'
 import { command } from '../shared/command.ts'
 import { getRegionLag, getRegionLeaderName, memberName } from '../shared/regions.ts'
 import type { Session } from '../shared/session.ts'
+import { readPeerUrl } from './member.ts'
 
 const { methods } = RegionsService
 

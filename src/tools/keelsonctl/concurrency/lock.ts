@@ -9,9 +9,9 @@ import { bool, integer } from '../../../platform/command-line/flags.ts'
 import { whenAborted } from '../../../platform/io/clock.ts'
 import { command } from '../shared/command.ts'
 import { Interrupt } from '../shared/interrupt.ts'
-import { Job } from './job.ts'
 import { rangeReport } from '../shared/kv-report.ts'
 import type { Session } from '../shared/session.ts'
+import { Job } from './job.ts'
 
 interface LockContext {
   readonly session: Session

@@ -5,11 +5,11 @@ import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
-import { nextStep } from './rolling.ts'
 import { ClusterObserver } from '../shared/cluster-observer.ts'
 import { command } from '../shared/command.ts'
 import { clusterFlag, formatElapsed, resolveTargetEndpoints } from '../shared/endpoints.ts'
 import type { Session } from '../shared/session.ts'
+import { nextStep } from './rolling.ts'
 
 /** For one poll of all members. Independent of --command-timeout, which may be long enough to hide a hung member. */
 const pollTimeoutMs = 5000

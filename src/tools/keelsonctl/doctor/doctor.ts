@@ -6,14 +6,14 @@ import { type Finding, findWorstSeverity, type Severity } from '../../../operati
 import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
-import { gatherCertificates, gatherHashes, gatherReplica } from './gather.ts'
-import { checkRelease } from './release.ts'
-import { scrubMembers } from './scrub.ts'
-import { diagnoseStalledLogin } from './stalled-login.ts'
 import { ClusterObserver } from '../shared/cluster-observer.ts'
 import { command } from '../shared/command.ts'
 import { omitZeroValues } from '../shared/json.ts'
 import type { Session } from '../shared/session.ts'
+import { gatherCertificates, gatherHashes, gatherReplica } from './gather.ts'
+import { checkRelease } from './release.ts'
+import { scrubMembers } from './scrub.ts'
+import { diagnoseStalledLogin } from './stalled-login.ts'
 
 const exitCodes: { readonly [severity in Severity]: number } = { ok: 0, note: 0, warning: 1, critical: 2 }
 

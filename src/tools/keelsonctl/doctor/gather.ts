@@ -1,12 +1,12 @@
 /** Gathers the evidence that `doctor` needs in addition to the cluster view. */
 import { X509Certificate } from 'node:crypto'
 import { causeMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
 import { ReplicaService } from '../../../generated/keelson/replica.ts'
 import { type ClusterView, isDirectlyReachable } from '../../../operations/doctor/cluster-view.ts'
 import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../../operations/doctor/evidence.ts'
+import { Code } from '../../../rules/errors.ts'
 import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 import { fetchCertificate, type MemberAccess } from '../shared/member-http.ts'
 

@@ -1,6 +1,5 @@
 /** Runs `doctor --scrub`. */
 import { causeMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../rules/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
@@ -11,6 +10,7 @@ import {
   isDirectlyReachable,
   type MemberView,
 } from '../../../operations/doctor/cluster-view.ts'
+import { Code } from '../../../rules/errors.ts'
 
 /** A member holds each call for up to this long. */
 const statusWaitMs = 1_000

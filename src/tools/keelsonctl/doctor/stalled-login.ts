@@ -1,11 +1,11 @@
 /** A login needs a quorum, and every other check needs the login. Without it, only the members' metrics can be read. */
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { DialError, isTransient } from '../../../client/errors.ts'
 import type { Client, ClientOptions } from '../../../client/index.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
 import { clusterFinding, type Finding } from '../../../operations/doctor/finding.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { httpGet, type MemberAccess } from '../shared/member-http.ts'
 
 export interface LoginCheck {

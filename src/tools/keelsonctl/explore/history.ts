@@ -3,13 +3,13 @@ import type { Author } from '../../../generated/keelson/clients.ts'
 import { ExplorerService, type HistoryResponse, type KeyRevision } from '../../../generated/keelson/explorer.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, integer } from '../../../platform/command-line/flags.ts'
-import { printPrefixHistory } from './prefix-history.ts'
 import { checkFlagRange, singleArgument } from '../shared/arguments.ts'
 import { AuthorLookup, authorJson, formatAuthor } from '../shared/clients.ts'
 import { command } from '../shared/command.ts'
 import { callExplorer, formatKeyOrValue, formatRevisionTime, parseKeyArgument } from '../shared/explorer.ts'
 import { omitZeroValues } from '../shared/json.ts'
 import type { Report, Session } from '../shared/session.ts'
+import { printPrefixHistory } from './prefix-history.ts'
 
 const pageRevisions = 500
 

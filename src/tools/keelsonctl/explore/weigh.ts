@@ -1,10 +1,10 @@
 /** `weigh`: shows bytes, keys and writes by prefix. */
 import { keyToBytes } from '../../../base/bytes.ts'
-import { errorTable } from '../../../rules/errors.ts'
 import { formatBinarySize } from '../../../base/format-size.ts'
 import { ExplorerService, WeighOrder, Weight } from '../../../generated/keelson/explorer.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { duration, integer, text } from '../../../platform/command-line/flags.ts'
+import { errorTable } from '../../../rules/errors.ts'
 import { checkFlagRange, parseFlagChoice } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { callExplorer, formatKeyOrValue, parseKeyArgument } from '../shared/explorer.ts'

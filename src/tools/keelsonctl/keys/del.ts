@@ -5,9 +5,9 @@ import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { quote } from '../../../platform/command-line/go-text.ts'
-import { parseRangeFlags } from './get.ts'
 import { command, type Invocation } from '../shared/command.ts'
 import { deleteReport } from '../shared/kv-report.ts'
+import { parseRangeFlags } from './get.ts'
 
 export const delFlags = {
   prefix: bool('delete all keys with the prefix <key>'),

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { compare } from '../../../client/index.ts'
 import { Failure } from '../../../platform/command-line/failure.ts'
-import { splitWords } from './words.ts'
 import { parseCompare } from './txn.ts'
+import { splitWords } from './words.ts'
 
 const rows = [
   { line: 'mod("key1") > "0"', want: compare.modRevision('key1', '>', 0) },

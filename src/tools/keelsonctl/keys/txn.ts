@@ -4,13 +4,19 @@ import { type Comparison, compare } from '../../../client/index.ts'
 import { getRequest } from '../../../client/kv-messages.ts'
 import { type CompareInit, KvService, type RequestOpInit } from '../../../generated/etcdserverpb/kv.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { bool, type FlagSpecs, type FlagValues, parseFlags, UsageFailure } from '../../../platform/command-line/flags.ts'
+import {
+  bool,
+  type FlagSpecs,
+  type FlagValues,
+  parseFlags,
+  UsageFailure,
+} from '../../../platform/command-line/flags.ts'
 import { parseInt64, parseLeaseId, unquote } from '../../../platform/command-line/go-text.ts'
+import { command, type Invocation } from '../shared/command.ts'
+import { txnReport } from '../shared/kv-report.ts'
 import { delFlags, parseDelRequest } from './del.ts'
 import { getFlags, parseGetRequest } from './get.ts'
 import { parsePutRequest, putFlags } from './put.ts'
-import { command, type Invocation } from '../shared/command.ts'
-import { txnReport } from '../shared/kv-report.ts'
 import { splitWords } from './words.ts'
 
 export const txn = command({

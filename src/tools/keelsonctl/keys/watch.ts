@@ -1,12 +1,18 @@
 /** `watch`: prints the events of a range as they arrive, and optionally runs a program for each. */
-import { type Watch, type WatchBatch, WatchCanceled, type WatchEvent, type WatchOptions } from '../../../client/index.ts'
+import {
+  type Watch,
+  type WatchBatch,
+  WatchCanceled,
+  type WatchEvent,
+  type WatchOptions,
+} from '../../../client/index.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, integer, parseFlags } from '../../../platform/command-line/flags.ts'
 import { quote } from '../../../platform/command-line/go-text.ts'
-import { parseRangeFlags } from './get.ts'
 import { startProgram } from '../shared/child.ts'
 import { command, type Invocation } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
+import { parseRangeFlags } from './get.ts'
 import { watchReport } from './watch-report.ts'
 import { splitWords } from './words.ts'
 

@@ -5,13 +5,13 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { describeFlags } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { formatSeconds } from '../../../platform/command-line/progress.ts'
-import { qualifyCommands } from './advice.ts'
-import type { KubeNamespace } from './namespace.ts'
-import { type BackupHealth, describeHealth, findBackupWarnings } from './restore/health.ts'
 import { command } from '../shared/command.ts'
 import { kubernetesFlags } from '../shared/global-flags.ts'
 import type { Session } from '../shared/session.ts'
 import { formatColumns } from '../shared/table.ts'
+import { qualifyCommands } from './advice.ts'
+import type { KubeNamespace } from './namespace.ts'
+import { type BackupHealth, describeHealth, findBackupWarnings } from './restore/health.ts'
 
 interface StatefulSetReport extends MembershipStatus {
   readonly namespace: string

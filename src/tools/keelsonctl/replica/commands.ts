@@ -4,7 +4,6 @@
  */
 
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import { ReplicaService, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
 import type { RequestInitOf } from '../../../generated/runtime/service.ts'
@@ -14,6 +13,7 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { bool, duration, type FlagSpecs } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
+import { Code } from '../../../rules/errors.ts'
 import { command, type Group, type Invocation } from '../shared/command.ts'
 import type { Session } from '../shared/session.ts'
 import { describeDemotion, describeFeed, describePromotion, describeStatus, statusJson } from './report.ts'

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { RequestError } from '../../../rules/errors.ts'
 import { Compare, KvService, RequestOp, type TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, KeyChange } from '../../../generated/keelson/explorer.ts'
-import { RevertWriter } from './batches.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import type { Session } from '../shared/session.ts'
+import { RevertWriter } from './batches.ts'
 
 /** Starts a revert that creates the even keys and deletes the odd ones, at a member that has a quota of `keysMax` keys. */
 function startRevert(count: number, keysMax = count) {

@@ -5,9 +5,8 @@
  * round trip, and the deletes the next. If a quota rejects a put, the rest is written in the order of the keys, where deletes
  * can make room.
  */
-import { isQuotaExceeded, type SizeChange, writeWithinQuotas } from '../../../rules/edit-order.ts'
+
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { Client } from '../../../client/index.ts'
 import type { ResponseHeader } from '../../../generated/etcdserverpb/header.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
@@ -15,10 +14,12 @@ import { ChangeAction, ChangeActionName } from '../../../generated/keelson/explo
 import { QuotasService } from '../../../generated/keelson/quota.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { type Progress, showProgress } from '../../../platform/command-line/progress.ts'
+import { isQuotaExceeded, type SizeChange, writeWithinQuotas } from '../../../rules/edit-order.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import { createBulkWriter } from '../shared/bulk-writer.ts'
 import { formatKeyOrValue } from '../shared/explorer.ts'
-import type { KeyWrite } from './plan.ts'
 import type { Session } from '../shared/session.ts'
+import type { KeyWrite } from './plan.ts'
 
 /** Below the defaults of --max-txn-ops and --max-request-bytes. */
 export const txnKeysMax = 128

@@ -27,10 +27,10 @@ import { showProgress } from '../../../platform/command-line/progress.ts'
 import { errorCode } from '../../../platform/io/files.ts'
 import { isInImage } from '../../../platform/io/in-image.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
-import { readConnectedCluster } from './connected-cluster.ts'
 import { callExplorer } from '../shared/explorer.ts'
-import type { KeyPages } from './plan.ts'
 import type { Session } from '../shared/session.ts'
+import { readConnectedCluster } from './connected-cluster.ts'
+import type { KeyPages } from './plan.ts'
 
 export interface RevertTarget {
   readonly key: string

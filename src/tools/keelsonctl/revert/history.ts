@@ -10,24 +10,29 @@
  *    the member forecasts that its writes could compact the revision.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { isLockKey } from '../../../base/lock-key.ts'
-import { describeRevertHazard } from '../../../rules/revert-hazard.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
-import { ChangeAction, type EditResponse, ExplorerService, type RevertInit } from '../../../generated/keelson/explorer.ts'
+import {
+  ChangeAction,
+  type EditResponse,
+  ExplorerService,
+  type RevertInit,
+} from '../../../generated/keelson/explorer.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
 import { errorCode } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { isHeld } from '../../../protocols/api/explorer/plan.ts'
-import { RevertCopies, type RevertTarget, readCopy } from './copy.ts'
+import { hasReason } from '../../../rules/errors.ts'
+import { describeRevertHazard } from '../../../rules/revert-hazard.ts'
 import { createBulkWriter } from '../shared/bulk-writer.ts'
 import { callExplorer, parseKeyArgument } from '../shared/explorer.ts'
-import { checkPreview, editReport, type RevertFlags } from './preview.ts'
-import { exceedsRequestLimit, RevertWriter } from './batches.ts'
-import { type KeyPages, planRevert, type RevertPlan, selectRange, streamKeys } from './plan.ts'
 import type { Session } from '../shared/session.ts'
+import { exceedsRequestLimit, RevertWriter } from './batches.ts'
+import { RevertCopies, type RevertTarget, readCopy } from './copy.ts'
+import { type KeyPages, planRevert, type RevertPlan, selectRange, streamKeys } from './plan.ts'
+import { checkPreview, editReport, type RevertFlags } from './preview.ts'
 
 const resumeAdvice = 'run the same command again, without --digest, to revert the remaining keys'
 const compactedAdvice =

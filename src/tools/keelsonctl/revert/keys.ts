@@ -4,10 +4,10 @@ import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues } from '../../../platform/command-line/flags.ts'
 import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import type { Json } from '../shared/json.ts'
-import { checkPreview, editReport, type revertFlags } from './preview.ts'
+import type { Session } from '../shared/session.ts'
 import { RevertWriter } from './batches.ts'
 import { planRevert } from './plan.ts'
-import type { Session } from '../shared/session.ts'
+import { checkPreview, editReport, type revertFlags } from './preview.ts'
 
 const pageKeys = 1000
 

@@ -2,15 +2,15 @@
 
 import { assert } from '../../../base/assert.ts'
 import { openEnd, prefixEnd } from '../../../base/bytes.ts'
-import { Code, hasReason } from '../../../rules/errors.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import { type Compare, KvService, type RangeResponse, type RequestOp } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, EditResponse, type KeyChange } from '../../../generated/keelson/explorer.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import type { RevertFlags } from './preview.ts'
 import type { Session } from '../shared/session.ts'
+import type { RevertFlags } from './preview.ts'
 
 /** Keys in ascending order. No page is empty. */
 export type KeyPages = AsyncGenerator<readonly KeyValue[]>

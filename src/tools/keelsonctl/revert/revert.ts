@@ -4,10 +4,10 @@ import { badArguments } from '../../../platform/command-line/failure.ts'
 import { integer, text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
-import { checkRevertArguments, revertFlags } from './preview.ts'
+import { sourceFlags } from '../snapshot/source.ts'
 import { txnKeysMax } from './batches.ts'
 import { backupRevertFlags } from './keys.ts'
-import { sourceFlags } from '../snapshot/source.ts'
+import { checkRevertArguments, revertFlags } from './preview.ts'
 
 const snapshotFlags = { ...backupRevertFlags, ...sourceFlags }
 

@@ -11,10 +11,10 @@ import { realFiles } from '../../../platform/io/real-files.ts'
 import { readBucket } from '../../../state/etcd-database/database.ts'
 import { openSnapshotDatabase } from '../../../state/etcd-database/open-snapshot.ts'
 import { Interrupt } from '../shared/interrupt.ts'
-import { type BackupRevertFlags, revertKeys } from './keys.ts'
 import type { Session } from '../shared/session.ts'
 import { withSnapshotFile } from '../snapshot/file.ts'
 import type { SourceFlags } from '../snapshot/source.ts'
+import { type BackupRevertFlags, revertKeys } from './keys.ts'
 
 type Flags = BackupRevertFlags & SourceFlags & { readonly 'from-snapshot': string; readonly 'to-revision': number }
 

@@ -1,7 +1,7 @@
 /** Sends the transactions of a bulk command at the pace that write rate quotas allow. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { retryAtWriteRate } from '../../../rules/write-rate.ts'
 import type { Progress } from '../../../platform/command-line/progress.ts'
+import { retryAtWriteRate } from '../../../rules/write-rate.ts'
 import type { Session } from './session.ts'
 
 /** Returns a function that runs one write. The first wait is announced, and `--command-timeout` applies to each attempt. */

@@ -1,7 +1,8 @@
 /** Helpers for the commands that use the Clients service, which only Keelson members provide. */
-import { Code } from '../../../rules/errors.ts'
+
 import { type Author, AuthorKind, ClientsService, type MissingMember } from '../../../generated/keelson/clients.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
+import { Code } from '../../../rules/errors.ts'
 import { type Json, omitZeroValues } from './json.ts'
 import type { Session } from './session.ts'
 

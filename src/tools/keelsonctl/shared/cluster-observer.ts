@@ -6,7 +6,6 @@
  */
 
 import { causeMessage } from '../../../base/error-message.ts'
-import { hasReason, type Reason, RequestError } from '../../../rules/errors.ts'
 import { isTransient } from '../../../client/errors.ts'
 import type { Client, Member, Members, StatusResponse } from '../../../client/index.ts'
 import { MaintenanceService } from '../../../generated/etcdserverpb/maintenance.ts'
@@ -14,6 +13,7 @@ import type { MemberReportsResponse } from '../../../generated/keelson/diagnosti
 import { type ClusterView, getMemberDisplayName, type MemberView } from '../../../operations/doctor/cluster-view.ts'
 import { isOwnPage, readPeerLinks, readRecentLoad } from '../../../operations/doctor/member-metrics.ts'
 import { MetricsText } from '../../../operations/metrics/metrics-text.ts'
+import { hasReason, type Reason, RequestError } from '../../../rules/errors.ts'
 import { httpGet, type MemberAccess, type MemberHttpResponse } from './member-http.ts'
 import { fetchMemberReports, listReportedMembers, withReports } from './member-reports.ts'
 import { fetchRegions } from './regions.ts'

@@ -1,10 +1,10 @@
 /** A cluster that `keelsonctl` finds by itself: a release on Kubernetes, or the member in whose pod it runs. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { hasReason } from '../../../rules/errors.ts'
 import { type ClientOptions, readTlsFiles, type TlsOptions } from '../../../client/index.ts'
 import { readIfExists } from '../../../platform/io/text-file.ts'
 import { memberPod, parseLogin } from '../../../platform/kubernetes/member-pod.ts'
+import { hasReason } from '../../../rules/errors.ts'
 
 /** The credentials are read on demand, because flags can replace them. */
 export interface Deployment extends Disposable {

@@ -1,10 +1,10 @@
 /** Support for commands that query each endpoint individually. */
 
-import { hasReason } from '../../../rules/errors.ts'
 import { isUnavailable } from '../../../client/errors.ts'
 import { ClusterService, type MemberListResponse } from '../../../generated/etcdserverpb/cluster.ts'
 import { bool } from '../../../platform/command-line/flags.ts'
 import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Session } from './session.ts'
 
 export const clusterFlag = { cluster: bool('contact every member, and use --endpoints only to find them') }

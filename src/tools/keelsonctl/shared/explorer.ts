@@ -2,13 +2,13 @@
 
 import { isUtf8 } from 'node:buffer'
 import { keyFromBytes, keyToBytes } from '../../../base/bytes.ts'
-import { Code } from '../../../rules/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
-import { findTimeRange } from '../../../rules/revision-time.ts'
 import { ChangeAction, type KeyChange, type KeyRevision } from '../../../generated/keelson/explorer.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { escapedHex, escapeForTerminal, quote } from '../../../platform/command-line/go-text.ts'
+import { Code } from '../../../rules/errors.ts'
+import { findTimeRange } from '../../../rules/revision-time.ts'
 import type { Session } from './session.ts'
 
 export function callExplorer<M extends MethodDefinition>(

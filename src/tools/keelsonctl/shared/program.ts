@@ -1,6 +1,5 @@
 /** Command dispatch: finds the command for a command line, prints help, and reports failures. */
 
-import { Code } from '../../../rules/errors.ts'
 import { redactStrayWord, redactText } from '../../../base/redact.ts'
 import { RequestError } from '../../../client/index.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
@@ -16,6 +15,7 @@ import {
 import { escapeLines } from '../../../platform/command-line/go-text.ts'
 import { suggestName } from '../../../platform/command-line/suggest-name.ts'
 import { adviseOnPermissions } from '../../../platform/io/permission-advice.ts'
+import { Code } from '../../../rules/errors.ts'
 import type { Command, Group } from './command.ts'
 import { adviseOnMissingLogin } from './deployment.ts'
 import {

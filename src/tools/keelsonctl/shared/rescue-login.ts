@@ -1,8 +1,9 @@
 /** The login with which root inspects a member that has no quorum. An ordinary login is a write, and so times out there. */
-import { hasReason } from '../../../rules/errors.ts'
+
 import { isTransient } from '../../../client/errors.ts'
 import type { CallOptions, Client } from '../../../client/index.ts'
 import { AuthService } from '../../../generated/etcdserverpb/auth.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Session } from './session.ts'
 
 /** The member first tries to catch up for an election timeout, which is five seconds between regions. */

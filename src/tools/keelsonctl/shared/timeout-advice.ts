@@ -1,8 +1,9 @@
 /** Explains a timeout, whose text from etcd, such as `context deadline exceeded`, names no cause. */
-import { hasReason, type Reason } from '../../../rules/errors.ts'
+
 import { quoteShellWord } from '../../../base/shell-word.ts'
 import { DialError } from '../../../client/errors.ts'
 import { formatGoDuration } from '../../../platform/command-line/go-values.ts'
+import { hasReason, type Reason } from '../../../rules/errors.ts'
 import type { Command } from './command.ts'
 import type { Session } from './session.ts'
 

@@ -1,7 +1,7 @@
-import { RequestError } from '../../../rules/errors.ts'
 import { storeHelp } from '../../../operations/backup/snapshot-store.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { integer } from '../../../platform/command-line/flags.ts'
+import { RequestError } from '../../../rules/errors.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
 import { withSnapshotFile } from './file.ts'

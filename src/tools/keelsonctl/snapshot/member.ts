@@ -5,12 +5,12 @@
  * member has them all. Unlike a read of a key, that call depends neither on a standby's source nor on a fence.
  */
 import { toError } from '../../../base/error-message.ts'
-import { Code, hasReason } from '../../../rules/errors.ts'
 import { AbortScope, abortable } from '../../../client/background.ts'
 import { codeOf, DialError, isTransient } from '../../../client/errors.ts'
 import { Client } from '../../../client/index.ts'
 import { MaintenanceService, type StatusResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { httpGet } from '../shared/member-http.ts'
 import { logInForRescue } from '../shared/rescue-login.ts'
 import type { Session } from '../shared/session.ts'

@@ -2,7 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeServer, unaryHandler } from '../../../../test/support/fakes/server.ts'
 import { Client } from '../../../client/index.ts'
-import { ReplicaPhase, ReplicaService, ReplicaStatus, type ReplicaStatusInit } from '../../../generated/keelson/replica.ts'
+import {
+  ReplicaPhase,
+  ReplicaService,
+  ReplicaStatus,
+  type ReplicaStatusInit,
+} from '../../../generated/keelson/replica.ts'
 import { checkSource, describeLostSource } from './standby.ts'
 
 const following = { phase: ReplicaPhase.FOLLOWING, revision: 5, remoteRevision: 5 }

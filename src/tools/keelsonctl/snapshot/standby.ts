@@ -5,12 +5,12 @@
  * warning: after a disaster the standby has the best copy, and its backups must not fail.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { Code, hasReason } from '../../../rules/errors.ts'
 import { formatTime } from '../../../base/human-time.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import { ReplicaService, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
+import { Code, hasReason } from '../../../rules/errors.ts'
 import { getRemoteRole, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 
 const retryMs = 200

@@ -1,13 +1,13 @@
 /** The sources of `snapshot save`: a member, or a data directory. */
 import { errorMessage, toError } from '../../../base/error-message.ts'
-import { hasReason } from '../../../rules/errors.ts'
 import { DialError, isTransient, SnapshotDamaged } from '../../../client/errors.ts'
 import { snapshotFileChunks } from '../../../operations/backup/snapshot-store.ts'
 import { type SnapshotSource, StepFailure } from '../../../operations/retention/save-snapshot.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
+import { hasReason } from '../../../rules/errors.ts'
 import type { Session } from '../shared/session.ts'
-import { type DirectoryFlags, snapshotDirectory } from './source.ts'
 import { chooseMember, readStatus, type SnapshotMember } from './member.ts'
+import { type DirectoryFlags, snapshotDirectory } from './source.ts'
 
 export interface OpenSource extends SnapshotSource, Disposable {
   /** The server's version. Empty for a directory, and before the first transfer. */

@@ -7,7 +7,6 @@
  */
 
 import { openEnd } from '../../../base/bytes.ts'
-import { Code, codeNames, errorTable, hasReason, RequestError } from '../../../rules/errors.ts'
 import { callError, reasonOf, WatchCanceled } from '../../../client/errors.ts'
 import type { CallOptions } from '../../../client/options.ts'
 import type { Transport } from '../../../client/transport.ts'
@@ -22,6 +21,7 @@ import {
 import { EventType } from '../../../generated/mvccpb/kv.ts'
 import { LoginRetry } from '../../../protocols/api/calls/login-retry.ts'
 import { type BidiStream, failure, type Handlers } from '../../../protocols/api/calls/service.ts'
+import { Code, codeNames, errorTable, hasReason, RequestError } from '../../../rules/errors.ts'
 import { inheritCallOptions, toClientError } from '../forward.ts'
 import type { Namespace } from '../namespace.ts'
 import type { EventBatch, SharedWatch, WatchedRange, Watcher } from './shared-watch.ts'

@@ -1,7 +1,6 @@
 /** How the client treats slow, congested and dead connections. The members are fakes behind TCP proxies. */
 import assert from 'node:assert/strict'
 import { describe, type TestContext, test } from 'node:test'
-import { RequestError } from '../../../../src/rules/errors.ts'
 import { Silence } from '../../../../src/client/health.ts'
 import {
   Client,
@@ -14,6 +13,7 @@ import {
 import { Link } from '../../../../src/client/link.ts'
 import { ProbeToken, Survey } from '../../../../src/client/probe.ts'
 import { resolver } from '../../../../src/platform/io/dns/lookup.ts'
+import { RequestError } from '../../../../src/rules/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../../../support/fakes/server.ts'
 import { TcpProxy } from '../../../support/peer/proxy.ts'

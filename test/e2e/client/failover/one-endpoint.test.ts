@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { constants, createServer, type Http2Session } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
-import { type Reason, RequestError } from '../../../../src/rules/errors.ts'
 import {
   Client,
   type ClientOptions,
@@ -16,6 +15,7 @@ import {
 import { Transport } from '../../../../src/client/transport.ts'
 import { GrpcNetwork } from '../../../../src/operations/follower/grpc-network.ts'
 import { resolver } from '../../../../src/platform/io/dns/lookup.ts'
+import { type Reason, RequestError } from '../../../../src/rules/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../../../support/fakes/server.ts'
 import { TcpProxy } from '../../../support/peer/proxy.ts'

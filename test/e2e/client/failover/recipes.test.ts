@@ -1,7 +1,6 @@
 /** Locks, elections, caches and logins in the rare situations that a failure leaves behind. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { RequestError } from '../../../../src/rules/errors.ts'
 import {
   AuthService,
   Client,
@@ -11,6 +10,7 @@ import {
   SessionExpired,
   WatchService,
 } from '../../../../src/client/index.ts'
+import { RequestError } from '../../../../src/rules/errors.ts'
 import { TestServer } from '../../../../src/testing/index.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { FakeServer, streamHandler, unaryHandler } from '../../../support/fakes/server.ts'

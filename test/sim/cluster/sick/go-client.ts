@@ -1,5 +1,5 @@
-import { type Code, errorTable } from '../../../../src/rules/errors.ts'
 import { WatchService } from '../../../../src/generated/etcdserverpb/watch.ts'
+import { type Code, errorTable } from '../../../../src/rules/errors.ts'
 import { CallFailed, type CallOptions, Client, catchCallFailed, lease } from '../clients/client.ts'
 import type { Machine } from '../machine.ts'
 import type { World } from '../world.ts'

@@ -1,6 +1,5 @@
 /** Edits one key with compare-and-set. On a conflict, both versions are shown and the draft is kept. */
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { errorTable } from '../../../../rules/errors.ts'
 import {
   type Bytes,
   encodeText,
@@ -9,6 +8,7 @@ import {
   tryDecodePrintable,
 } from '../../../../operations/key-files/bytes.ts'
 import type { Pair } from '../../../../operations/key-files/key-files.ts'
+import { errorTable } from '../../../../rules/errors.ts'
 import type { Int64 } from '../../messages.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'

@@ -1,6 +1,7 @@
 /** The command that starts a new member. */
-import { formatMemberAddCommand } from '../../../../rules/member-add-command.ts'
+
 import { quoteShellWord } from '../../../../base/shell-word.ts'
+import { formatMemberAddCommand } from '../../../../rules/member-add-command.ts'
 
 /** Each list of URLs is separated by commas. */
 export interface NewMember {

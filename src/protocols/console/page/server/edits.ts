@@ -1,9 +1,10 @@
 /** Previews a restore, copy, rename or import as a list of transactions, and applies exactly those. */
+
+import { toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { type SizeChange, writeWithinQuotas } from '../../../../rules/edit-order.ts'
 import { Code, errorTable } from '../../../../rules/errors.ts'
 import { describeRevertHazard } from '../../../../rules/revert-hazard.ts'
 import { retryAtWriteRate } from '../../../../rules/write-rate.ts'
-import { toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { type Edit, type EditResponse, type KeyChange, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { decodeBase64, int64ToNumber, range } from './etcd.ts'

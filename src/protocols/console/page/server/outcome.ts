@@ -7,8 +7,9 @@
  * A write that only creates keys is the exception: its comparison holds again once another client has deleted them, as the
  * consumer of a queue does. Such a write is sent again only if a key's history shows that no attempt has taken effect.
  */
-import { Code } from '../../../../rules/errors.ts'
+
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
+import { Code } from '../../../../rules/errors.ts'
 import { type HistoryResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { int64ToNumber } from './etcd.ts'

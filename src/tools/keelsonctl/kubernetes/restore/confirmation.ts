@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../../platform/command-line/failure.ts'
 import { escapeForTerminal } from '../../../../platform/command-line/go-text.ts'
+import type { Session } from '../../shared/session.ts'
 import { formatSelection } from '../advice.ts'
 import type { KubeNamespace } from '../namespace.ts'
-import type { Session } from '../../shared/session.ts'
 
 export interface ConfirmationFlags {
   readonly confirm: string

@@ -9,8 +9,8 @@ import {
   archiverStatus,
   archiverStatusPath,
 } from '../../../../operations/archive/status.ts'
-import type { KubeNamespace } from '../namespace.ts'
 import { httpGet } from '../../shared/member-http.ts'
+import type { KubeNamespace } from '../namespace.ts'
 import {
   archiverContainer,
   type BackupHealth,
