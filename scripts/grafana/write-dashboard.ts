@@ -108,7 +108,9 @@ function layOut(): object[] {
     const row = { id: ++id, title, type: 'row', collapsed: isCollapsed, gridPos, panels: nested }
     panels.push(row)
     const parent = isCollapsed ? nested : panels
-    let [x, y, height] = [0, top + 1, 0]
+    let x = 0
+    let y = top + 1
+    let height = 0
     for (const panel of inRow) {
       const { w = 8, h = 7 } = panel
       if (x + w > columns) [x, y, height] = [0, y + height, 0]

@@ -110,7 +110,8 @@ function split<T>({ items, less }: List<T>, span: Span, pivotAt: number): Span[]
   const below = { start, end: boundary - 1 }
   const above = { start: boundary, end }
   // The pivot counts towards the upper side.
-  const [belowCount, aboveCount] = [below.end - start, end - below.end]
+  const belowCount = below.end - start
+  const aboveCount = end - below.end
   const [shorter, longer] = belowCount < aboveCount ? [below, above] : [above, below]
   const isLopsided = Math.min(belowCount, aboveCount) < (end - start) >>> 3
   const outcome = isLopsided ? 'lopsided' : exchanges === 0 ? 'clean' : 'mixed'

@@ -217,7 +217,8 @@ test('a token is fetched once, sent with each call, and renewed when it is rejec
 })
 
 test('a client without a password repeats a write that a change to users or roles has overtaken', async () => {
-  let [calls, rejections] = [0, 2]
+  let calls = 0
+  let rejections = 2
   await using server = await FakeServer.start(
     unaryHandler(KvService.methods.put, () => {
       if (++calls <= rejections) throw new RequestError('AuthOldRevision')

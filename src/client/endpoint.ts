@@ -120,7 +120,9 @@ function loadTls(tls: TlsOptions) {
     if (problem !== undefined) throw new TypeError(`tls.${name} ${problem}`)
     return normalizePem(file)
   }
-  const [ca, key, cert] = [readPem('ca', 'certificate'), readPem('key', 'private key'), readPem('cert', 'certificate')]
+  const ca = readPem('ca', 'certificate')
+  const key = readPem('key', 'private key')
+  const cert = readPem('cert', 'certificate')
   if ((key === undefined) !== (cert === undefined))
     throw new TypeError('tls.cert and tls.key must both be given, or neither')
   const { insecureSkipVerify } = tls

@@ -110,7 +110,8 @@ export class Namespace {
   /** Writes a key that is deleted when this process dies, and is written again after an outage. */
   async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     // Validate before a lease is granted, and copy because the caller may reuse its buffers.
-    const [keyCopy, valueCopy] = [Buffer.from(wireKey(key), 'latin1'), Buffer.from(wireValue(value))]
+    const keyCopy = Buffer.from(wireKey(key), 'latin1')
+    const valueCopy = Buffer.from(wireValue(value))
     checkOptions('register', options, registerRules)
     return Registration.open(this, keyCopy, valueCopy, options, this.#transport.closed)
   }

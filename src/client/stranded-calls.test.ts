@@ -23,7 +23,8 @@ test('only the calls that can continue elsewhere leave a link', () => {
 test('after a leader change, a read is interrupted soon, a write after its patience, and a finished call never', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] })
   t.mock.method(performance, 'now', () => 0)
-  const [pending, finished] = [scene(), scene()]
+  const pending = scene()
+  const finished = scene()
   for (const { link } of [pending, finished]) expireForwardedCalls(link)
   finished.link.calls.clear()
   const after = (ms: number): string[] => {

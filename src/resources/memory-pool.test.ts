@@ -116,7 +116,8 @@ test("events do not wait behind their connection's lists, and reserve nothing", 
 
 test('a large read that waits blames no connection that holds little', () => {
   const { pool, hold, request } = scene()
-  const [large, small] = [connect('a'), connect('b')]
+  const large = connect('a')
+  const small = connect('b')
   hold(large, 30)
   hold(small, 1)
   request(connect('c'), 60, 'large-reads')
@@ -125,7 +126,8 @@ test('a large read that waits blames no connection that holds little', () => {
 
 test('a connection that waits for its own share blames no smaller holder', () => {
   const { pool, hold, request } = scene()
-  const [large, small] = [connect('a'), connect('b')]
+  const large = connect('a')
+  const small = connect('b')
   hold(large, 80)
   hold(small, 1)
   assert.equal(pool.blocksOthers(large), false)
@@ -149,7 +151,8 @@ test('the totals are the sums of the open reservations, and no waiter that has r
       const { loop, pool } = scene()
       const all: { client: Client; use: MemoryUse; bytes: number; state: string; reservation: Reservation }[] = []
       for (const [action, id, use, bytes] of steps) {
-        const [client, earlier] = [connect(id), all[bytes % all.length]]
+        const client = connect(id)
+        const earlier = all[bytes % all.length]
         if (action === 'reserve')
           all.push({ client, use, bytes, state: 'held', reservation: pool.reserve(client, use, bytes) })
         else if (action === 'request') {

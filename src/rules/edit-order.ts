@@ -58,7 +58,8 @@ export function isQuotaExceeded(error: unknown): boolean {
 function hasRoom({ prefix, limits, usedKeys, usedBytes }: SizeQuota, allChanges: readonly SizeChange[]): boolean {
   const changes = allChanges.filter(({ key }) => key.startsWith(prefix))
   if (changes.length === 0) return true
-  let [keys, bytes] = [usedKeys, usedBytes]
+  let keys = usedKeys
+  let bytes = usedBytes
   for (const { key, action, beforeBytes, afterBytes } of changes) {
     if (action === 'SKIP') continue
     const addedKeys = Number(action === 'CREATE') - Number(action === 'DELETE')

@@ -50,7 +50,8 @@ async function measure(program: string, args: readonly string[]) {
   const options = { cwd: work.path, env: bucket.environment }
   await using child = new LoggedProcess([process.execPath, program, 'archive', ...args], options)
   const hasStored = () => bucket.requests.some((each) => each.startsWith('PUT') && each.endsWith('.seg'))
-  let [seconds, peakMiB] = [0, 0]
+  let seconds = 0
+  let peakMiB = 0
   while (child.exit === undefined && !hasStored() && seconds < limitSeconds) {
     await delay(latencyMs)
     peakMiB = Math.max(peakMiB, await readPeakMiB(child.pid))

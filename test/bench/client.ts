@@ -36,7 +36,8 @@ async function measure(request: Request, count: number, inFlight: number): Promi
   const sendAll = async (): Promise<void> => {
     while (sent < count) await request(keys[sent++ % keys.length] ?? '')
   }
-  const [startCpu, startMs] = [process.cpuUsage(), performance.now()]
+  const startCpu = process.cpuUsage()
+  const startMs = performance.now()
   const senders = Array.from({ length: inFlight }, sendAll)
   await Promise.allSettled(senders)
   await Promise.all(senders)

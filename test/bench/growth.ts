@@ -34,7 +34,8 @@ class Meter {
   /** Measures the server's work during `act` and afterwards, until it is idle. */
   async measure(act: () => Promise<unknown>): Promise<Measured> {
     await this.#untilIdle()
-    const [from, before] = [readFileSync(this.#turns).length, this.#usedMs()]
+    const from = readFileSync(this.#turns).length
+    const before = this.#usedMs()
     await act()
     await this.#untilIdle()
     const turns = readFileSync(this.#turns).subarray(from)

@@ -111,7 +111,8 @@ function usageOf(member: ClusterMember): Usage {
   const { pid } = member.running
   const merging = threadsOf(member).filter((path) => readFileSync(`${path}/comm`, 'latin1').startsWith('rocksdb:low'))
   const merged = { cpu: cpuMs(member, merging) / 1000, read: megabytesRead(merging) }
-  const [cpu, read] = [cpuSeconds([pid]), megabytesRead([`/proc/${pid}`])]
+  const cpu = cpuSeconds([pid])
+  const read = megabytesRead([`/proc/${pid}`])
   return { cpu, read, ownCpu: cpu - merged.cpu, ownRead: read - merged.read }
 }
 
@@ -187,7 +188,8 @@ async function compaction(newStore: NewStore, rounds: number): Promise<Figures> 
     await member.stop()
     return median(usedMs)
   }
-  const [small, large] = [await measure(200_000), await measure(1_500_000)]
+  const small = await measure(200_000)
+  const large = await measure(1_500_000)
   return {
     'CPU ms to compact 1,000 revisions among 200,000 keys': small,
     'CPU ms to compact 1,000 revisions among 1.5 million keys': large,

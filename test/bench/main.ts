@@ -172,9 +172,12 @@ async function requests({ keelson, etcd, directory }: Subjects): Promise<void> {
         if (etcd !== undefined) theirs.push(await run(etcd))
       }
       const column = (runs: readonly LoadResult[], name: keyof LoadResult): number[] => runs.map((ran) => ran[name])
-      const [rate, rateTheirs] = [column(ours, 'rate'), column(theirs, 'rate')]
-      const [cpu, cpuTheirs] = [column(ours, 'cpuUs'), column(theirs, 'cpuUs')]
-      const [p99, p99Theirs] = [column(ours, 'p99Ms'), column(theirs, 'p99Ms')]
+      const rate = column(ours, 'rate')
+      const rateTheirs = column(theirs, 'rate')
+      const cpu = column(ours, 'cpuUs')
+      const cpuTheirs = column(theirs, 'cpuUs')
+      const p99 = column(ours, 'p99Ms')
+      const p99Theirs = column(theirs, 'p99Ms')
       table.row([
         work.name,
         `${load.connections}x${load.streams}`,

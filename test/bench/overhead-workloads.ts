@@ -71,7 +71,8 @@ async function starts(start: Start): Promise<Round> {
     return took
   }
   return async (round) => {
-    const [first, again] = [await untilHealthy(`m${round}`), await untilHealthy(`m${round}`)]
+    const first = await untilHealthy(`m${round}`)
+    const again = await untilHealthy(`m${round}`)
     return {
       'first start to healthy, ms': first.ms,
       'restart to healthy, ms': again.ms,

@@ -115,7 +115,8 @@ async function measure(cRaft: boolean, seconds: number): Promise<Figures[]> {
 async function run(cluster: TestCluster, endpoints: readonly string[], load: Load, seconds: number): Promise<Figures> {
   const bytes = (): number => cluster.members.reduce((sum, { proxy }) => sum + (proxy?.longBytes ?? 0), 0)
   const cpu = (): number => cpuSeconds(cluster.running.map(({ running }) => running.pid))
-  const [bytesBefore, cpuBefore] = [bytes(), cpu()]
+  const bytesBefore = bytes()
+  const cpuBefore = cpu()
   const runs = await Promise.all(endpoints.map((endpoint) => putFor(seconds, endpoint, load)))
   const puts = runs.reduce((sum, { latenciesMs }) => sum + latenciesMs.length, 0)
   return [
@@ -136,7 +137,8 @@ async function putFor(seconds: number, endpoint: string, load: Load): Promise<{ 
   using socket = await GrpcSocket.open(endpoint)
   const latenciesMs: number[] = []
   const beganMs = performance.now()
-  let [callers, answeredMs] = [load.inFlight, beganMs]
+  let callers = load.inFlight
+  let answeredMs = beganMs
   const put = (key: string): void => {
     const sentMs = performance.now()
     socket.unary(path, request.encode({ key, value: values[load.values]() }), () => {

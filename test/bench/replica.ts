@@ -103,11 +103,14 @@ async function measureLag(source: readonly string[], replica: readonly string[])
 async function measureFeedRate(keelson: Client, endpoints: readonly string[], target: EtcdCluster): Promise<void> {
   await using etcd = new Client({ endpoints: target.endpoints })
   const table = createTable('The feed, 5 s at each rate', 'puts/s', 'fed/s', 'catch-up ms')
-  let [sustained, tooHigh] = [0, Number.POSITIVE_INFINITY]
+  let sustained = 0
+  let tooHigh = Number.POSITIVE_INFINITY
   for (let step = 0, offered = 500; step < 5; step++) {
-    const [startMs, first] = [performance.now(), await readRevision(keelson)]
+    const startMs = performance.now()
+    const first = await readRevision(keelson)
     const { rate } = await sendPuts(endpoints, offered, 5)
-    const [stopMs, last] = [performance.now(), await readRevision(keelson)]
+    const stopMs = performance.now()
+    const last = await readRevision(keelson)
     await eventually('the target catches up', async () => (await readRevision(etcd)) >= last || undefined)
     const doneMs = performance.now()
     const isSustained = doneMs - stopMs < 250

@@ -20,12 +20,14 @@ async function measureRound(): Promise<number> {
   await using client = new Client({ endpoints: member.endpoint, requestTimeoutMs: 60_000 })
   const measure = async (...args: string[]): Promise<number> => {
     await delay(settleMs)
-    const [memberBefore, toolBefore] = [cpuSeconds([member.pid]), endedChildrenCpuSeconds()]
+    const memberBefore = cpuSeconds([member.pid])
+    const toolBefore = endedChildrenCpuSeconds()
     const env = { XDG_STATE_HOME: directory.path }
     const { status, stdout, stderr } = await runKeelsonctl([...args, `--endpoints=${member.endpoint}`], { env })
     assert.ok(status === 0 && stdout.includes(`\n${keys} changed`), stderr)
     await delay(settleMs)
-    const [own, tool] = [cpuSeconds([member.pid]) - memberBefore, endedChildrenCpuSeconds() - toolBefore]
+    const own = cpuSeconds([member.pid]) - memberBefore
+    const tool = endedChildrenCpuSeconds() - toolBefore
     console.log(
       `${args[0]}: ${formatDecimal(own + tool)} s (member ${formatDecimal(own)}, keelsonctl ${formatDecimal(tool)})`,
     )

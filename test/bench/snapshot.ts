@@ -26,7 +26,9 @@ function readCount(name: 'megabytes' | 'value-bytes' | 'pairs'): number {
   return Number(values[name])
 }
 
-const [megabytes, valueBytes, pairs] = [readCount('megabytes'), readCount('value-bytes'), readCount('pairs')]
+const megabytes = readCount('megabytes')
+const valueBytes = readCount('value-bytes')
+const pairs = readCount('pairs')
 const printUsage = `data:text/javascript,process.on('exit', () => console.error(JSON.stringify(process.resourceUsage())))`
 
 await using directory = await temporaryDirectory()

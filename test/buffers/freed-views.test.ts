@@ -20,7 +20,9 @@ import { forgottenView, ManualSocket } from '../support/freed-buffers.ts'
 import { RawConnection } from '../support/rpc/raw-connection.ts'
 
 test('only a large Buffer that has its memory to itself is freed', () => {
-  const [large, small, shared] = [allocateFreeable(8_192), Buffer.alloc(8_191), Buffer.alloc(20_000)]
+  const large = allocateFreeable(8_192)
+  const small = Buffer.alloc(8_191)
+  const shared = Buffer.alloc(20_000)
   for (const bytes of [large, small, shared.subarray(1)]) freeBuffer(bytes)
   assert.deepEqual([large, small, shared].map(isFreed), [true, false, false])
 })

@@ -102,7 +102,8 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
   }
 
   test('on all members during a burst of writes', async () => {
-    const [first, second] = [load.write(50), load.write(100)]
+    const first = load.write(50)
+    const second = load.write(100)
     await first
     await Promise.all([cutPower(cluster.members), second])
   })
@@ -138,7 +139,8 @@ describe('no acknowledged write is lost when the power fails', { skip: volatileD
   }
 
   test('on the members that keep several segments for a third', async () => {
-    const [absent, leader] = [cluster.member(0), cluster.member(1)]
+    const absent = cluster.member(0)
+    const leader = cluster.member(1)
     for (const member of cluster.members) {
       await member.stop()
       member.args = [...member.args, '--snapshot-catchup-entries=5000']

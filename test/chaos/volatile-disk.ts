@@ -38,7 +38,8 @@ export class VolatileDisk implements AsyncDisposable {
   async losePower(): Promise<void> {
     const device = await commandOutput('findmnt', ['--noheadings', '--output=SOURCE', this.#path])
     const readActivity = () => readFile(`/sys/block/${basename(device.trim())}/stat`, 'utf8')
-    const [copy, canary] = [`${this.#image}.copy`, join(this.#path, 'unsynced')]
+    const copy = `${this.#image}.copy`
+    const canary = join(this.#path, 'unsynced')
     // A copy that overlaps a write could mix two moments, which no power failure does.
     await pollUntil('the device is idle during a copy', async () => {
       const before = await readActivity()

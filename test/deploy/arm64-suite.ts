@@ -54,7 +54,8 @@ async function readAndWrite(starting: Promise<KeelsonProcess>, written: Map<stri
   for (const [key, value] of written) assert.deepEqual((await client.kv.get(key)).kvs[0]?.value, value, key)
   for (let i = 0; i < 100; i++) {
     // Half of each value can be compressed, so that both processors read the other's Snappy blocks.
-    const [key, value] = [`key-é-${written.size}`, Buffer.concat([randomBytes(5000), Buffer.alloc(5000)])]
+    const key = `key-é-${written.size}`
+    const value = Buffer.concat([randomBytes(5000), Buffer.alloc(5000)])
     await client.kv.put(key, value)
     written.set(key, value)
   }

@@ -140,7 +140,8 @@ test('a short-lived certificate is green until its renewal is overdue', { skip }
     const name = (limit: string) => `keelson_tls_certificate_not_${limit}_seconds{${places.pods(0)},file="${file}"}`
     return { [name('after')]: 600 + left, ...(lifetime && { [name('before')]: 600 + left - lifetime }) }
   }
-  const [hour, day] = [3600, 86_400]
+  const hour = 3600
+  const day = 86_400
   const rows: readonly (readonly [name: string, series: Series, green: number | undefined, due?: number])[] = [
     ['about to be renewed', certificate('a', 8 * hour, day), 8 * hour],
     ['overdue', certificate('a', 3 * hour, day), undefined, 3 * hour],

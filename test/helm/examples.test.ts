@@ -18,7 +18,8 @@ const toBytes = (quantity: string): number => Number.parseInt(quantity, 10) * (q
 
 for (const [name, currentBytes] of Object.entries({ 'small.yaml': 10e6, 'production.yaml': 300e6 })) {
   test(`the history of ${name} fits its memory request, quota, disk and backup volume`, () => {
-    const [defaults, values] = [read('values.yaml'), read(`examples/${name}`)]
+    const defaults = read('values.yaml')
+    const values = read(`examples/${name}`)
     const backup = { ...defaults.backup, ...values.backup }
     assert.match(values.autoCompaction.retention, /^\d+h$/)
     // The compaction runs once an hour.

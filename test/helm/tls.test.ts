@@ -10,7 +10,8 @@ const defaults = valuesFiles().get('default') ?? ''
 const both = 'tls.peer.mode=certManager,tls.client.mode=certManager'
 const render = async (set: string) => parseManifests(await template(defaults, { set: `${both},${set}` }))
 const notes = notesRenderer(testDirectory({ after }))
-const [peerCa, clientCa] = [new TestCa('peers'), new TestCa('clients')]
+const peerCa = new TestCa('peers')
+const clientCa = new TestCa('clients')
 
 for (const [set, renewBefore] of [
   ['tls.certManager.duration=1440h', '720h'],
@@ -85,7 +86,8 @@ test('members accept only their own key while the peer port trusts listed CAs', 
 })
 
 test('the notes warn that an issuer from issuerRef can sign a login for root', { skip }, async () => {
-  const [certificates, issuer] = ['tls.client.requireCertificate=true', 'tls.certManager.issuerRef.name=company']
+  const certificates = 'tls.client.requireCertificate=true'
+  const issuer = 'tls.certManager.issuerRef.name=company'
   const texts = await Promise.all(
     [`${certificates},${issuer}`, certificates, issuer].map((set) => notes(`${both},auth.enabled=true,${set}`)),
   )

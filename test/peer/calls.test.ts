@@ -111,7 +111,8 @@ test('calls are rejected if unknown, too large, too many or from a non-member', 
 })
 
 test('large bodies share a memory budget and leave capacity for small ones', { timeout }, async () => {
-  const [begun, released] = [new EventEmitter(), new EventEmitter()]
+  const begun = new EventEmitter()
+  const released = new EventEmitter()
   const hold: PeerRpc = {
     from: 'members',
     handle: async () => {

@@ -105,7 +105,8 @@ const damaged = [
 for (const { name, bytes, reason } of damaged) {
   test(`${name}: closes only the affected connection`, { timeout }, async () => {
     const one = await TestMember.start({ id: 1n })
-    const [control, log] = [await openStream(one, 'control'), await openStream(one, 'log')]
+    const control = await openStream(one, 'control')
+    const log = await openStream(one, 'log')
     log.write(Buffer.concat([messageFrame('whole'), bytes]))
     await once(log, 'close')
     control.write(messageFrame('still here'))

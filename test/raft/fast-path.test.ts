@@ -270,7 +270,8 @@ test('a voter may have committed beyond the log of a candidate it votes for, whi
   const withoutStart = appendsIf(({ index }) => index < 3)
   group.arrive(group.take(among(1n, 2n))).deliver(among(1n, 2n), withoutStart)
   group.restart(5n).elect(5n, [1n, 2n, 3n, 4n])
-  const [voter, candidate] = [group.member(2n).status, group.member(5n).status]
+  const voter = group.member(2n).status
+  const candidate = group.member(5n).status
   assert.deepEqual([voter.vote, voter.commit, candidate.lastIndex, candidate.role], [5n, 3, 2, 'follower'])
 })
 

@@ -194,7 +194,9 @@ test('a body never exceeds the flow control windows, and arrives completely once
   await fc.assert(
     fc.property(fc.integer({ min: 0, max: 300_000 }), windowSteps, (bytes, steps) => {
       const { raw } = opened()
-      let [connectionWindow, streamWindow, initial] = [65_535, 65_535, 65_535]
+      let connectionWindow = 65_535
+      let streamWindow = 65_535
+      let initial = 65_535
       let bodyBytes = 0
       let ended = false
       const look = (): void => {

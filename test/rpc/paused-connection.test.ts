@@ -168,7 +168,8 @@ test('the wait for a turn does not count toward the keepalive timeout', async ()
 
 test('a host without a member stops pausing a client that is alone again', async () => {
   const { timers, connect } = scene({ resources: undefined })
-  const [client, visitor] = [connect(), connect('10.0.0.2')]
+  const client = connect()
+  const visitor = connect('10.0.0.2')
   for (const { send, puts } of [visitor, client]) await send(...puts(1))
   let pauses = 0
   client.socket.on('pause', () => pauses++)

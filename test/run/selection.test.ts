@@ -83,7 +83,8 @@ test('a fix outside the core selects its feature and its unit tests, and no othe
 })
 
 test('a changed test runs whatever its stage, in its full form, and a deleted test does not', () => {
-  const [nightly, kubernetes] = ['test/chaos/chaos.test.ts', 'test/k8s/backup/restore.test.ts']
+  const nightly = 'test/chaos/chaos.test.ts'
+  const kubernetes = 'test/k8s/backup/restore.test.ts'
   assert.deepEqual(selectTests([nightly, kubernetes, 'src/base/deleted.test.ts']), {
     needEverything: [],
     files: [nightly, ...always].sort(),

@@ -27,7 +27,8 @@ export function registryAccess(): { readonly registry: string; readonly extraCas
 
 function debianArchive(): string {
   const directory = cacheDirectory('debian-trixie-archive')
-  const [root, archive] = [join(directory, 'root'), join(directory, 'debian.tar')]
+  const root = join(directory, 'root')
+  const archive = join(directory, 'debian.tar')
   // debootstrap mounts /proc in the new root. In a mount namespace, an interrupted run leaves no mount behind.
   const install = (): boolean =>
     step('mkdir', ['-p', root]) &&

@@ -29,7 +29,8 @@ export async function startDnsServer(
     for (let length = query[at++]; length; at += length, length = query[at++]) {
       labels.push(query.toString('latin1', at, at + length))
     }
-    const [name, typeCode] = [labels.join('.').toLowerCase(), query.readUInt16BE(at)]
+    const name = labels.join('.').toLowerCase()
+    const typeCode = query.readUInt16BE(at)
     const type = typeNames[typeCode] ?? 'A'
     queries.push(`${type} ${name}`)
     const reply = await zone(name, type)

@@ -4,7 +4,8 @@ import { pollUntil } from './eventually.ts'
 
 /** Asks members of Keelson or etcd in turn until one is the leader. It does not pause, so that a start can be timed. */
 export async function findLeaderEndpoint(endpoints: readonly string[], limitMs = defaultLimitMs): Promise<string> {
-  let [endpoint, attempts] = ['', 0]
+  let endpoint = ''
+  let attempts = 0
   const isNextLeader = async (): Promise<boolean> => {
     endpoint = endpoints[attempts++ % endpoints.length] ?? ''
     using client = new TestClient(endpoint)

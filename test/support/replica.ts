@@ -60,7 +60,8 @@ export function replicaCalls(client: Client) {
 /** Waits until both clusters have the same revision, hash, leases and users. */
 export async function assertSameState(a: Client, b: Client): Promise<void> {
   await eventually('both clusters have the same state', async () => {
-    const [first, second] = [await fingerprintCluster(a), await fingerprintCluster(b)]
+    const first = await fingerprintCluster(a)
+    const second = await fingerprintCluster(b)
     return isDeepStrictEqual(first, second) || assert.deepEqual(first, second)
   })
 }

@@ -21,7 +21,8 @@ const keyOf = (i: number): string => `/load/${String(i).padStart(9, '0')}`
 export async function rewrite(clients: readonly TestClient[], load: RewriteLoad, puts: number): Promise<number> {
   const { keys, valueBytes, keysPerWrite = 1, isQueue = false, writers = 12 } = load
   const value = Buffer.alloc(valueBytes, 'v')
-  let [next, revision] = [0, 0]
+  let next = 0
+  let revision = 0
   const write = async (client: TestClient): Promise<void> => {
     while (next < puts) {
       const numbers = Array.from({ length: keysPerWrite }, () => next++)

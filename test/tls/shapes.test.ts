@@ -43,11 +43,9 @@ function file(name: string, content: string): string {
 const ownCa = ca()
 const own = pairOf([leaf(ownCa)])
 const trustedPem = toPem([ownCa, ...[...allShapes, ...dnsNameShapes].flatMap(({ trusted }) => trusted)])
-const [trustFile, certFile, keyFile] = [
-  file('ca.pem', trustedPem),
-  file('cert.pem', own.cert),
-  file('key.pem', own.key),
-]
+const trustFile = file('ca.pem', trustedPem)
+const certFile = file('cert.pem', own.cert)
+const keyFile = file('key.pem', own.key)
 const tlsFlags = (prefix: '' | 'peer-'): string[] => [
   `--${prefix}cert-file=${certFile}`,
   `--${prefix}key-file=${keyFile}`,

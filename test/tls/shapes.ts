@@ -84,8 +84,12 @@ function arranged(build: (root: Issued, middle: Issued) => Pki): Pki {
 
 const expired: Template = { validity: [-3, -2] }
 const unknown: Extension = { id: '1.3.6.1.4.1.99999.1', value: der(0x05) }
-const [rsa2048, rsa1024, rsa768] = [rsaKeys(2048), rsaKeys(1024), rsaKeys(768)]
-const [policyA, policyB, anyPolicy] = ['1.2.3.1', '1.2.3.2', '2.5.29.32.0']
+const rsa2048 = rsaKeys(2048)
+const rsa1024 = rsaKeys(1024)
+const rsa768 = rsaKeys(768)
+const policyA = '1.2.3.1'
+const policyB = '1.2.3.2'
+const anyPolicy = '2.5.29.32.0'
 const named = (...names: Buffer[]): Template => having(altNames(loopback, ...names))
 
 const accepted: Readonly<Record<string, Pki>> = {

@@ -116,7 +116,8 @@ export class PeerServer {
    * disabling peer TLS.
    */
   #dualProtocolServer(text: string): NetServer {
-    const [plain, secure] = [this.#plainServer(), this.#tlsServer(text)]
+    const plain = this.#plainServer()
+    const secure = this.#tlsServer(text)
     for (const server of [plain, secure]) {
       // Node starts enforcing the header and idle timeouts on `listening`. These servers never listen, because their
       // connections are passed in.

@@ -143,7 +143,8 @@ export class Log {
     const { base } = this.#run
     if (other.index < base.index || other.index > this.lastIndex) return { term: 0, index: other.index }
     if (base.term > other.term) return { term: 0, index: Math.max(base.index - 1, 0) }
-    let [low, high] = [base.index, other.index]
+    let low = base.index
+    let high = other.index
     while (low < high) {
       const middle = Math.ceil((low + high) / 2)
       if (this.knownTerm(middle) <= other.term) low = middle

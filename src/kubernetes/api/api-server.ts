@@ -56,7 +56,9 @@ export class ApiServer {
   client<T extends ApiType>(Client: ApiConstructor<T>, signal: AbortSignal): T {
     const { baseUrl } = this.#route
     const send = async (request: RequestContext): Promise<ResponseContext> => {
-      const [method, headers, body] = [request.getHttpMethod(), request.getHeaders(), request.getBody()?.toString()]
+      const method = request.getHttpMethod()
+      const headers = request.getHeaders()
+      const body = request.getBody()?.toString()
       if (method === 'PATCH')
         headers['Content-Type'] = `application/${body?.startsWith('[') ? 'json-patch' : 'merge-patch'}+json`
       const response = await this.#accept(await this.#send(request.getUrl(), { method, headers, body, signal }))

@@ -124,7 +124,9 @@ function serviceAccountContext(): KubeContext {
   }
   const config = new KubeConfig()
   config.loadFromCluster()
-  const [[cluster], [user], [context]] = [config.getClusters(), config.getUsers(), config.getContexts()]
+  const [cluster] = config.getClusters()
+  const [user] = config.getUsers()
+  const [context] = config.getContexts()
   if (cluster === undefined || user === undefined) throw new Error('the pod has no service account')
   return {
     name: '',

@@ -41,7 +41,8 @@ function world() {
       onLeading: () => undefined,
       onError: () => undefined,
     })
-  const [a, b] = [elector('a'), elector('b')]
+  const a = elector('a')
+  const b = elector('b')
   /** Advances the clock while these electors try to acquire or renew the lease. */
   const live = async (seconds: number, ...who: ControllerLease[]): Promise<void> => {
     for (let second = 0; second < seconds; second += 2) {

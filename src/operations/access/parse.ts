@@ -66,7 +66,8 @@ function readUser(name: string, user: Field): DeclaredUser | 'absent' {
     if (name === rootName) throw fields.absent.error('cannot be true, because root is never deleted. Remove the field')
     return 'absent'
   }
-  const [file, variable] = [fields.passwordFile.text(), fields.passwordEnv.text()]
+  const file = fields.passwordFile.text()
+  const variable = fields.passwordEnv.text()
   const logins: NonNullable<DeclaredUser['login']>[] = []
   if (file !== undefined) logins.push({ file })
   if (variable !== undefined) logins.push({ variable })

@@ -18,7 +18,8 @@ export function diffPermissions(
   wanted: readonly Permission[],
   replacesGrants = false,
 ): Edit[] {
-  const [heldByRange, wantedByRange] = [mergeByRange(held), mergeByRange(wanted)]
+  const heldByRange = mergeByRange(held)
+  const wantedByRange = mergeByRange(wanted)
   const revoke = ({ key, rangeEnd }: Permission): AccessCommand => ({
     case: 'authRoleRevokePermission',
     value: { role, key, rangeEnd },

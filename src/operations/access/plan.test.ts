@@ -83,9 +83,12 @@ test("enabling authentication replaces root's unchecked password only if the dec
   const plan = ({ state }: AccessCluster) =>
     planAccess({
       declaration: parseDeclaration(JSON.stringify(declare({})), 'json'),
-      ...{ state, passwords: new Map([['root', 'unchecked']]), leftovers: 'remove' },
+      state,
+      passwords: new Map([['root', 'unchecked']]),
+      leftovers: 'remove',
     })
-  const [byHand, declared] = [new AccessCluster(), new AccessCluster()]
+  const byHand = new AccessCluster()
+  const declared = new AccessCluster()
   byHand.addUser('root', 'real')
   assert.deepEqual([plan(byHand).changes, plan(byHand).problems.length], [[], 1])
   await apply(declared, { auth: { users: { root } } })
@@ -244,7 +247,8 @@ test('after any interrupted changes, one pass gives the state of a new cluster, 
   const history = fc.array(fc.tuple(declarations, fc.integer({ min: 2, max: 40 })), { maxLength: 3 })
   await fc.assert(
     fc.property(history, declarations, async (earlier, last) => {
-      const [cluster, fresh] = [withHandMade(), withHandMade()]
+      const cluster = withHandMade()
+      const fresh = withHandMade()
       for (const [declared, commandsMax] of earlier) await prepare(cluster, declared).apply(commandsMax)
       await apply(cluster, last)
       await apply(fresh, last)

@@ -80,7 +80,8 @@ function recordAdoptions(
   const isAdopted = (kind: ObjectKind, name: string): boolean => state[`${kind}s`].has(name) && !ledger.has(kind, name)
   const ofUsers = users.flatMap(([name, user]) => {
     if (name === rootName || !isAdopted('user', name)) return []
-    const [wanted, held] = [rolesOf(name, user), state.users.get(name)?.roles ?? []]
+    const wanted = rolesOf(name, user)
+    const held = state.users.get(name)?.roles ?? []
     const revoked = ledger.grantsOf(name).filter((role) => !wanted.includes(role) && !held.includes(role))
     return [
       ...ledger.add('adopted-user', name),

@@ -123,10 +123,8 @@ describe('an archiver', () => {
     await using cluster = await TestServer.start({ members: 3 })
     const behind = ((await cluster.leader()) + 1) % 3
     const endpoints = cluster.endpoints.filter((_, index) => index !== behind)
-    const [atMajority, atBehind] = [
-      cluster.client({ endpoints }),
-      cluster.client({ endpoints: cluster.endpoints[behind] ?? [] }),
-    ]
+    const atMajority = cluster.client({ endpoints })
+    const atBehind = cluster.client({ endpoints: cluster.endpoints[behind] ?? [] })
     await atBehind.auth.addUser('former-employee', undefined)
     cluster.isolate(behind)
     const archive = await openArchive(testDirectory(t))

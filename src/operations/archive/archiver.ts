@@ -156,7 +156,8 @@ export class Archiver {
 
   /** An archiver that has followed the generation is its owner's, and displaces no other by staying. */
   #mustLeaveBranch({ writer, resumedAt }: OpenGeneration): boolean {
-    const [cluster, owner] = [this.#cluster, this.#owner]
+    const cluster = this.#cluster
+    const owner = this.#owner
     if (writer.position !== resumedAt || cluster === undefined || owner === undefined) return false
     return mustLeaveBranch(cluster, owner, this.options)
   }

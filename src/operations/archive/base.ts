@@ -60,9 +60,16 @@ export async function saveBase(options: BaseOptions, generation: number, signal:
     throw new Error(`the snapshot has revision ${content.revision}, but the cluster has reached ${status.revision}`)
   }
   return {
-    ...{ generation, number: 0, history: generation, sealed: false, base },
+    generation,
+    number: 0,
+    history: generation,
+    sealed: false,
+    base,
     previous: digest ?? defined(snapshot.digest, 'a complete snapshot has a digest').toString('hex'),
-    ...{ clusterId: status.clusterId, ...content, authVersion, timeMs },
+    clusterId: status.clusterId,
+    ...content,
+    authVersion,
+    timeMs,
     // No time before `timeMs` is restored from this generation, so the base's revision is the lowest to offer.
     confirmed: { timeMs: startMs, revision: content.revision },
     recipients: isEncrypted ? recipients : undefined,

@@ -74,8 +74,15 @@ export function describeGeneration(
 ): SelectableBackup & Writer {
   const { origin, clusterId, memberIds = [], appliedIndex = 0, base, history } = first
   return {
-    ...{ name: nameGeneration(archive, generation.id), origin, clusterId, memberIds, appliedIndex },
-    ...{ fromMs: first.timeMs, toMs: last.timeMs, revision: last.revision, logEnd: last.logEnd },
+    name: nameGeneration(archive, generation.id),
+    origin,
+    clusterId,
+    memberIds,
+    appliedIndex,
+    fromMs: first.timeMs,
+    toMs: last.timeMs,
+    revision: last.revision,
+    logEnd: last.logEnd,
     chain: nameGeneration(archive, history),
     isAbandoned: extents.at(-1)?.first.abandoned?.includes(history) === true,
     baseId: /-base-([\da-f]+)/.exec(base)?.[1],
@@ -99,7 +106,8 @@ export function dateDamage({ archive, extents, damage }: Branch, branches: reado
     // If the next generation's cluster has lost changes, the damaged one may be from before a reinstallation.
     const endMs =
       origin !== undefined && abandoned !== undefined && history > id ? origin.timeMs - nameResolutionMs : timeMs
-    const [fromMs, toMs] = [before?.first.timeMs ?? 0, Math.min(timeMs, endMs) - 1]
+    const fromMs = before?.first.timeMs ?? 0
+    const toMs = Math.min(timeMs, endMs) - 1
     return {
       name: nameGeneration(archive, id),
       fromMs,

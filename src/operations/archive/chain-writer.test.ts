@@ -68,7 +68,8 @@ test('a segment is cut at 8 MiB, and the next one starts empty', async () => {
 })
 
 test('a writer stops if another one has written the next segment or removed the last', async () => {
-  const [overtaken, removed] = [scene(), scene()]
+  const overtaken = scene()
+  const removed = scene()
   overtaken.objects.set(segmentName(1, 1), Buffer.from('other'))
   removed.objects.clear()
   for (const { writer } of [overtaken, removed]) {

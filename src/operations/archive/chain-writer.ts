@@ -145,8 +145,17 @@ export class ChainWriter implements ChangeSink {
     const { clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, logEnd } = this.#position
     const outages = this.#outages.takeOutages()
     const fields = {
-      ...{ clusterId, revision, lastRowDigest, proof, compactRevision, authVersion, logEnd, sealed },
-      ...{ timeMs: this.completeUntilMs, receivedMs: this.#receivedMs, confirmed: this.#outages.confirmed },
+      clusterId,
+      revision,
+      lastRowDigest,
+      proof,
+      compactRevision,
+      authVersion,
+      logEnd,
+      sealed,
+      timeMs: this.completeUntilMs,
+      receivedMs: this.#receivedMs,
+      confirmed: this.#outages.confirmed,
       clockOffsetMs: this.clock.offsetMs || undefined,
       outages: outages.length > 0 ? outages : undefined,
     }

@@ -81,7 +81,8 @@ function selectChanges(
 
 /** Finds the last segment that ends before `since` by binary search, because a generation has thousands. */
 async function findStart(archive: Archive, { generation, last }: GenerationExtent, since: RestorePoint) {
-  let [low, high] = [0, last.number]
+  let low = 0
+  let high = last.number
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
     const header = await readHeader(archive, generation, middle)

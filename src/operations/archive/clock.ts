@@ -33,7 +33,8 @@ export class ArchiveClock {
 
   /** Unix time in whole milliseconds. Never decreases. */
   nowMs(): number {
-    const [wallMs, monotonicMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()]
+    const wallMs = this.#clock.wallMs()
+    const monotonicMs = this.#clock.monotonicMs()
     const offsetMs = Math.round(wallMs - (this.#originMs + monotonicMs))
     const isStepped = Math.abs(offsetMs) >= stepMsMin
     if (!isStepped) this.#originMs = wallMs - monotonicMs

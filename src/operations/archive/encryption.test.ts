@@ -47,7 +47,8 @@ test('a label of any length is readable without a key, and its checksum covers a
 })
 
 test('an identity file may have a byte order mark, CRLF, comments, several keys and no final newline', async (t) => {
-  const [other, key] = [await createKey(t), await createKey(t)]
+  const other = await createKey(t)
+  const key = await createKey(t)
   const content = Buffer.from('content')
   const file = await encryptWithLabel([key.recipient], Buffer.from('label'), content)
   for (const encoding of ['utf8', 'utf16le'] as const) {
@@ -65,7 +66,9 @@ test('a recipient may be the text of a recipients file, which must have a key', 
 })
 
 test('an archiver with only public keys resumes and verifies, and each private key restores', async (t) => {
-  const [first, second, other] = [await createKey(t), await createKey(t), await createKey(t)]
+  const first = await createKey(t)
+  const second = await createKey(t)
+  const other = await createKey(t)
   const recipients = await parseRecipients([first.recipient, second.recipient])
   const directory = testDirectory(t)
   const archive = await openArchive(directory)

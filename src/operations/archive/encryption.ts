@@ -29,7 +29,8 @@ export async function encryptWithLabel(recipients: readonly string[], label: Buf
   // which is derived from the file key. The payload does not depend on the header.
   const { file, fileKey } = await encryptWithNewKey(recipients, content)
   const macAt = file.indexOf(macStart)
-  const [stanzas, payload] = [file.subarray(0, macAt), file.subarray(file.indexOf('\n', macAt + 1) + 1)]
+  const stanzas = file.subarray(0, macAt)
+  const payload = file.subarray(file.indexOf('\n', macAt + 1) + 1)
   // A stanza's body ends with a line that is shorter than the others, and may be empty.
   const body = toBase64(label).replace(new RegExp(`.{${stanzaColumns}}`, 'g'), '$&\n')
   const header = `${stanzas}${labelStart}${computeChecksum(stanzas, body, payload)}\n${body}${macStart.trimEnd()}`

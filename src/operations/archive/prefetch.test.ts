@@ -34,7 +34,8 @@ test('a failed download does not affect the segments before it', async () => {
 })
 
 test('the window shrinks for a store that limits its connections', async () => {
-  let [open, rejected] = [0, 0]
+  let open = 0
+  let rejected = 0
   await using prefetcher = new SegmentPrefetcher({ id: 1, segments, sizes: segments }, 0, async (name) => {
     if (open === 8) throw new StoreUnavailable(name, `rejection ${++rejected}`)
     open++

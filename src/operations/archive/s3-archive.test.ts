@@ -77,7 +77,8 @@ for (const validation of ['WHEN_REQUIRED', 'WHEN_SUPPORTED']) {
 }
 
 async function requireFlatCost(countRequests: (days: number) => Promise<number>): Promise<void> {
-  const [young, old] = [await countRequests(7), await countRequests(90)]
+  const young = await countRequests(7)
+  const old = await countRequests(90)
   assert.ok(old <= 2 * young, `${young} requests with 7 days, and ${old} with 90`)
 }
 

@@ -39,7 +39,8 @@ export class SegmentCache implements AsyncDisposable {
 
   async #download(name: string): Promise<Buffer> {
     const content = await this.#archive.read(name)
-    const [at, bytes] = [this.#end, content.length]
+    const at = this.#end
+    const bytes = content.length
     this.#end += bytes
     for (let done = 0; done < bytes;)
       done += (await this.#file.write(content, done, bytes - done, at + done)).bytesWritten

@@ -79,7 +79,8 @@ function findRenamedSegments(archive: Archive, names: readonly string[]): Archiv
 
 /** Retention can keep the generations of another history while later generations expire. */
 async function isOtherHistory(archive: Archive, one: Generation, other: Generation): Promise<boolean> {
-  const [a, b] = [await readHeader(archive, one, 0), await readHeader(archive, other, 0)]
+  const a = await readHeader(archive, one, 0)
+  const b = await readHeader(archive, other, 0)
   for (const header of [a, b]) if (header instanceof StoreUnavailable) throw header
   if (a instanceof ArchiveDamaged || b instanceof ArchiveDamaged) return false
   const last = await readHeader(archive, one, one.segments.at(-1) ?? 0)

@@ -156,7 +156,8 @@ async function* convertChunks(
 ): AsyncGenerator<Buffer> {
   const chunk = Buffer.allocUnsafe(chunkBytes)
   const batch: Buffer[] = []
-  let [filled, index] = [0, 0]
+  let filled = 0
+  let index = 0
   for await (const bytes of source) {
     for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + chunkBytes - filled)

@@ -26,7 +26,8 @@ export class RouteChoice {
   }
 
   async #tryBoth<T>(send: () => Promise<T>): Promise<T> {
-    const [first, other] = [this.current, this.#other]
+    const first = this.current
+    const other = this.#other
     if (other === undefined) return send()
     // A service that expects the bucket in the host name may respond with 404 to every request that has it in the path.
     const isMissing = (error: unknown): boolean =>

@@ -439,7 +439,8 @@ function sharedCa({ view: { members } }: Evidence): readonly Finding[] {
 
 function files({ view: { members } }: Evidence): readonly Finding[] {
   return members.flatMap(({ member, metrics }): Finding[] => {
-    const [open, most] = [metrics?.sum(checkedMetrics.openFiles), metrics?.sum(checkedMetrics.openFilesMax)]
+    const open = metrics?.sum(checkedMetrics.openFiles)
+    const most = metrics?.sum(checkedMetrics.openFilesMax)
     if (open === undefined || most === undefined || most <= 0 || open < most * 0.8) return []
     const finding = `has ${open} of at most ${most} files and connections open`
     const advice =

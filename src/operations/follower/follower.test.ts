@@ -14,7 +14,10 @@ import { RevisionStream } from './revision-stream.ts'
 
 function createCopy(checkHistory: Copy['checkHistory'] = async () => undefined) {
   const copy: Copy & { changes: number } = {
-    ...{ revision: 1, compactRevision: 0, checkHistory, changes: 0 },
+    revision: 1,
+    compactRevision: 0,
+    checkHistory,
+    changes: 0,
     append: async ({ events }) => void Object.assign(copy, { revision: events.at(-1)?.kv?.modRevision }),
     listLeases: () => [],
     getLeaseTtl: () => undefined,

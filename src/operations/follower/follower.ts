@@ -183,7 +183,10 @@ export class Follower {
 
   /** Removes the oldest revision from the queue, and as many later ones as fit into the same batch. */
   #takeBatch(): Batch {
-    let [count, events, bytes, valueBytes] = [0, 0, 0, 0]
+    let count = 0
+    let events = 0
+    let bytes = 0
+    let valueBytes = 0
     for (const next of this.#queue) {
       if (count > 0 && (events + next.events.length > batchEventsMax || bytes + next.bytes > batchBytesMax)) break
       count++

@@ -15,7 +15,8 @@ const escapeSequence = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
  * @throws PositionError if there are more than `valuesMax` values besides the first document
  */
 export function checkJsonSize(text: string, valuesMax: number): void {
-  let [values, isInWord] = [-1, false]
+  let values = -1
+  let isInWord = false
   for (let at = 0; at < text.length; at++) {
     const character = text.charAt(at)
     const isWord = !'"{}[],: \t\r\n'.includes(character)

@@ -89,7 +89,8 @@ function readFields({ fields }: MappingNode): FieldsByName {
 
 /** Reads the mark of an export, or the lease ID of an entry that comes from etcdctl. */
 function readIsLeased(fields: FieldsByName | undefined): boolean {
-  const [mark, lease] = [fields?.get('leased'), fields?.get('lease')]
+  const mark = fields?.get('leased')
+  const lease = fields?.get('lease')
   if (mark === undefined) return lease?.kind === 'text' && /^-?[0-9a-f]+$/i.test(lease.text) && /[^-0]/.test(lease.text)
   if (mark.kind === 'text' && /^(true|false)$/i.test(mark.text)) return mark.text.toLowerCase() === 'true'
   throw new PositionError(mark.at, '"leased" must be true or false.')
@@ -104,7 +105,8 @@ function readEntry(node: SyntaxNode): Entry {
     throw new PositionError(node.at, `the entry has "${foreign}", so it may be in base64. ${advice}`)
   }
   const read = (name: 'key' | 'value'): Bytes => {
-    const [text, base64] = [fields.get(name), fields.get(`${name}Base64`)]
+    const text = fields.get(name)
+    const base64 = fields.get(`${name}Base64`)
     if (text !== undefined && base64 === undefined) return readText(text, name)
     if (base64 !== undefined && text === undefined) return readBase64(base64, `${name}Base64`)
     throw new PositionError(node.at, `the entry needs either "${name}" or "${name}Base64".`)

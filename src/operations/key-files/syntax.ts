@@ -66,7 +66,8 @@ export class PositionError extends Error {
     const before = text.slice(0, this.at)
     // An array of the lines of a large file could exhaust the heap.
     const lineBreak = /\r\n?|\n/g
-    let [line, lineStart] = [1, 0]
+    let line = 1
+    let lineStart = 0
     for (; lineBreak.test(before); line++) lineStart = lineBreak.lastIndex
     return `Line ${line}, column ${before.length - lineStart + 1}: ${this.message}`
   }

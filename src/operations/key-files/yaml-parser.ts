@@ -122,7 +122,8 @@ function convertScalar({ range: [at], type, tag, value }: Scalar.Parsed, inFlow:
 /** The library does not treat a lone CR as a line break. `replace` would keep every line of a large file on the heap. */
 function replaceLoneReturns(text: string): string {
   if (!/\r(?!\n)/.test(text)) return text
-  const [cr, lf] = [0x0d, 0x0a]
+  const cr = 0x0d
+  const lf = 0x0a
   const bytes = new TextEncoder().encode(text)
   for (let at = bytes.indexOf(cr); at >= 0; at = bytes.indexOf(cr, at + 1)) if (bytes[at + 1] !== lf) bytes[at] = lf
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)

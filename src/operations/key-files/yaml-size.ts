@@ -16,7 +16,9 @@ const escapeSequence =
  */
 export function checkYamlSize(text: string, tokens: Iterable<string>, valuesMax: number, advice?: string): void {
   const brackets: string[] = []
-  let [at, tokenCount, values] = [0, 0, 0]
+  let at = 0
+  let tokenCount = 0
+  let values = 0
   let previous = ''
   for (const token of tokens) {
     if (token.startsWith('"') && previous !== unquotedMarker) rejectInvalidEscape(token, at)

@@ -54,13 +54,11 @@ function backup(name: string, minute = 0) {
   const init = origins[name.charAt(0)]
   const appliedIndex = Number(/\d+/.exec(name))
   return {
-    ...{
-      name,
-      fromMs: minute * minuteMs,
-      toMs: minute * minuteMs,
-      appliedIndex,
-      memberIds: name.match(/[a-z]/g) ?? [],
-    },
+    name,
+    fromMs: minute * minuteMs,
+    toMs: minute * minuteMs,
+    appliedIndex,
+    memberIds: name.match(/[a-z]/g) ?? [],
     revision: appliedIndex + (name.includes('^') ? defaultRevisionBump : 0),
     origin: init && Origin.create(init),
   }

@@ -44,7 +44,12 @@ export function buildTimelines<B extends Backup>(all: readonly B[]): Timeline<B>
     const toMs = backups.reduce((newest, each) => Math.max(newest, each.toMs), 0)
     const [origin] = backups.flatMap((each) => each.origin ?? []).sort((a, b) => b.version - a.version)
     return {
-      ...{ backups, origin, first, furthest: findFurthest(backups), fromMs: first.fromMs, toMs },
+      backups,
+      origin,
+      first,
+      furthest: findFurthest(backups),
+      fromMs: first.fromMs,
+      toMs,
       ids: new Set(backups.flatMap(listIds)),
       stoppedMs: dateStop(Math.min(origin?.timeMs ?? toMs, toMs)),
       predecessors: origin?.predecessors.length ? resolvePredecessors(origin, toMs) : inferPredecessors(first, all),

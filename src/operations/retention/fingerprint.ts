@@ -51,7 +51,8 @@ export async function readFingerprint(stored: StoredSnapshot, file: string, onRe
   const start = Buffer.alloc(headerBytesMax)
   const lines = start.toString('latin1', 0, await stored.read(start, 0)).split('\n', 3)
   const [format, json = '', jsonChecksum] = lines
-  const [from, to] = [lines.join('\n').length + 1, stored.bytes - checksumBytes]
+  const from = lines.join('\n').length + 1
+  const to = stored.bytes - checksumBytes
   const damage = () => new FingerprintInvalid('its fingerprint is damaged')
   if (format !== intro) throw new FingerprintInvalid('its fingerprint has an unknown format')
   if (jsonChecksum !== hash('sha256', json) || to < from || (to - from) % recordBytes !== 0) throw damage()

@@ -15,13 +15,15 @@ import { nameSnapshot } from './catalog.ts'
 import { deleteAbandonedParts, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
 import { readBack, writeSnapshot } from './new-snapshot.ts'
 
-const [server, other] = [await TestServer.start(), await TestServer.start()]
+const server = await TestServer.start()
+const other = await TestServer.start()
 after(() => Promise.all([server.stop(), other.stop()]))
 async function takeSnapshot(source: TestServer): Promise<Buffer> {
   await source.client().put('key', 'value')
   return buffer(snapshotFileChunks(source.client().maintenance.snapshot()))
 }
-const [own, foreign] = [await takeSnapshot(server), await takeSnapshot(other)]
+const own = await takeSnapshot(server)
+const foreign = await takeSnapshot(other)
 const damaged = Buffer.concat([own.subarray(0, -32), Buffer.alloc(32)])
 const recipients = [await identityToRecipient(await generateIdentity())]
 const startMs = Date.now()

@@ -10,7 +10,8 @@ const slow = new PasswordThreads({ cost: 11, waitingMax: 2 })
 after(() => Promise.all([passwords.close(), slow.close()]))
 
 test('a hash has its own salt and matches only its password', async () => {
-  const [one, two] = [await passwords.hash('secret', wanted), await passwords.hash('secret', wanted)]
+  const one = await passwords.hash('secret', wanted)
+  const two = await passwords.hash('secret', wanted)
   assert.match(one, /^\$2[aby]\$04\$.{53}$/)
   assert.notEqual(one, two)
   assert.equal(await passwords.matches('secret', one, wanted), true)

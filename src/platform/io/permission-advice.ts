@@ -46,7 +46,8 @@ const linksMax = 40
  * target, because a link such as certbot's `live/NAME/privkey.pem` can lead into a closed directory.
  */
 function findObstacle(denied: string, links = 0): { denied: string; obstacle: string } {
-  let [obstacle, hidden] = [denied, denied]
+  let obstacle = denied
+  let hidden = denied
   while (!existsSync(obstacle) && obstacle !== dirname(obstacle)) [obstacle, hidden] = [dirname(obstacle), obstacle]
   if (links === linksMax || !isLink(hidden)) return { denied, obstacle }
   const target = resolve(realpathSync(dirname(hidden)), readlinkSync(hidden), relative(hidden, denied))

@@ -94,7 +94,8 @@ function readStat(pid: number): { state: string; parent: number; session: number
   const text = readIfExists(`/proc/${pid}/stat`)
   if (text === undefined) return undefined
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  const [state, startTicks] = [fields[0], Number(fields[19])]
+  const state = fields[0]
+  const startTicks = Number(fields[19])
   return state === undefined || !Number.isSafeInteger(startTicks)
     ? undefined
     : { state, parent: Number(fields[1]), session: Number(fields[3]), startTicks }

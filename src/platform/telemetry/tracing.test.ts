@@ -57,7 +57,10 @@ test('sampled spans reach the collector, and unsampled spans are never created',
     assert.ok(!sent.includes('process.command_args'))
     const spans = collector.spans()
     const named = (name: string) => spans.find((each) => each.name === name) ?? assert.fail(name)
-    const [range, below, elsewhere, always] = [named('Range'), named('below'), named('elsewhere'), named('always')]
+    const range = named('Range')
+    const below = named('below')
+    const elsewhere = named('elsewhere')
+    const always = named('always')
     assert.deepEqual([range.parentId, range.failed, range.instance], ['00f067aa0ba902b7', true, 'member 1'])
     assert.deepEqual(
       [below.parentId, below.kind, below.events, below.links, below.attributes],
@@ -137,7 +140,9 @@ test('a frozen collector costs one batch and a full queue, and exports continue 
   const warnings: string[] = []
   const logger = { warn: (line: string) => void warnings.push(line) }
   const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, logger)
-  const [batch, queue, excess] = [512, 8_192, 1_024]
+  const batch = 512
+  const queue = 8_192
+  const excess = 1_024
   for (let i = 0; i < batch + queue + excess; i++) tracer.start('early', { always: true })?.end()
   await eventually('the first batch arrives', () => collector.exported[0])
   assert.deepEqual(warnings, ['OpenTelemetry: maxQueueSize reached, dropping spans'])
@@ -311,7 +316,8 @@ test('an agent with another version of the API keeps its registration, and the m
   const collector = await startCollector()
   t.after(collector.close)
   const key = Symbol.for('opentelemetry.js.api.1')
-  const [own, agent] = [Reflect.get(globalThis, key), { version: '1.9.0', trace: new TracerProvider({}) }]
+  const own = Reflect.get(globalThis, key)
+  const agent = { version: '1.9.0', trace: new TracerProvider({}) }
   Reflect.set(globalThis, key, { ...agent })
   t.after(() => Reflect.set(globalThis, key, own))
   const { tracer, close } = await startTracing({ ...options, endpoint: `127.0.0.1:${collector.port}` }, silent)

@@ -8,7 +8,8 @@ import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { type ClientFiles, watchClientFiles } from './client-files.ts'
 
 const authority = new TestCa('files')
-const [old, renewed] = [authority.issue(), authority.issue()]
+const old = authority.issue()
+const renewed = authority.issue()
 
 async function watch(t: TestContext, check?: ClientFiles['check'], bundle = authority.cert) {
   const directory = testDirectory(t)

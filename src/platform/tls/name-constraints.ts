@@ -15,7 +15,8 @@ export function parseNameConstraints(extension: DerReader): NameConstraints {
   const fields = extension.enter()
   const subtrees = (number: number) =>
     fields.enterIfNext(Tag.contextConstructed + number)?.all((list) => list.enter().element()) ?? []
-  const [permitted, excluded] = [subtrees(0), subtrees(1)]
+  const permitted = subtrees(0)
+  const excluded = subtrees(1)
   const { dns, emails, uris, ips } = groupNames([...permitted, ...excluded])
   const isSubtree = (domain: string): boolean => isDomain(domain.replace(/^\.(?=.)/, ''))
   const isValid =

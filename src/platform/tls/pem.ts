@@ -61,7 +61,8 @@ export function readPem(file: Buffer | string): PemPart[] {
 function splitBlocks(text: string): PemPart[] {
   const whole = text.replace(/\r\n?/g, '\n')
   const parts: PemPart[] = []
-  let [offset, line] = [0, 1]
+  let offset = 0
+  let line = 1
   const takeUntil = (end: number): PemPart => {
     const part = { line, text: whole.slice(offset, end) }
     line += part.text.split('\n').length - 1

@@ -16,7 +16,9 @@ export function hasValidPolicies(chain: readonly Certificate[]): boolean {
   const path = chain.slice(0, -1).reverse()
   let level: Level = new Map([[anyPolicy, [anyPolicy]]])
   // How many more certificates may follow before each restriction applies.
-  let [untilExplicit, untilNoMapping, untilNoAny] = [chain.length, chain.length, chain.length]
+  let untilExplicit = chain.length
+  let untilNoMapping = chain.length
+  let untilNoAny = chain.length
   for (const certificate of path) {
     const isLeaf = certificate === chain[0]
     const isSelfIssued = certificate.issuer === certificate.subject

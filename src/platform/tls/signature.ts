@@ -66,7 +66,8 @@ export function parsePublicKey(encoded: Buffer): PublicKey {
     case '1.2.840.113549.1.1.1': {
       if (!parameters.equals(derNull)) throw malformed('RSA parameters')
       const numbers = new DerReader(key).enter()
-      const [modulus, exponent] = [numbers.integer(), numbers.int64()]
+      const modulus = numbers.integer()
+      const exponent = numbers.int64()
       if (modulus <= 0n || exponent <= 0) throw malformed('RSA public key')
       const isUsable = exponent > 1 && exponent < 2 ** 31 && exponent % 2 === 1
       return { type: isUsable ? 'rsa' : undefined, rsaBits: modulus.toString(2).length, encoded }

@@ -55,7 +55,8 @@ test('a flood of new clients keeps the table bounded, and does not push out a he
 
 test('a connection belongs to the users who use it, and not to the address that they logged in from', async () => {
   const { table } = createTable()
-  const [shared, anonymous] = [new PassThrough(), new PassThrough()]
+  const shared = new PassThrough()
+  const anonymous = new PassThrough()
   for (const id of ['address:a', 'user:ann', 'address:a', 'user:bob']) table.addConnection(recordOf(id, shared))
   table.addConnection(recordOf('address:a', anonymous))
   const connections = () => table.list(9).clients.map(({ id, connections }) => `${id}=${connections}`)

@@ -82,7 +82,8 @@ test('health watchers are notified of changes and of shutdown', () => {
   const { services, find } = hosted()
   const method = find('/grpc.health.v1.Health/Watch')
   assert.ok(method.kind === 'serverStream')
-  const [known, unknown] = [new FakeStream<never, HealthCheckResponseInit>(), new FakeStream<never, unknown>()]
+  const known = new FakeStream<never, HealthCheckResponseInit>()
+  const unknown = new FakeStream<never, unknown>()
   method.handle({ service: '' }, known as FakeStream<never, unknown>)
   method.handle({ service: 'x' }, unknown)
   services.setServing(true)

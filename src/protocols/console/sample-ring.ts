@@ -105,9 +105,11 @@ export class SampleRing {
 
   /** Covers the minute before the latest reading, or the time since the first. Undefined before the second reading. */
   get recent(): RecentStatistics | undefined {
-    const [first, last] = [this.#readings[0], this.#readings.at(-1)]
+    const first = this.#readings[0]
+    const last = this.#readings.at(-1)
     if (first === undefined || last === undefined || first === last) return undefined
-    const [from, to] = [first.reading, last.reading]
+    const from = first.reading
+    const to = last.reading
     const percentOf = (name: 'cpuMs' | 'eventLoopActiveMs') =>
       rounded((100 * (to[name] - from[name])) / (last.ms - first.ms))
     return {

@@ -47,7 +47,8 @@ test('a burst of requests starts one per event loop iteration, intact, without d
     served.push(`${request.url} ${body}`)
     response.end()
   })
-  const [busy, other] = [new SecureSocket(), new SecureSocket()]
+  const busy = new SecureSocket()
+  const other = new SecureSocket()
   host.accept(busy)
   host.accept(other)
   busy.push(posts('/many', 100))

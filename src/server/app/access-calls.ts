@@ -59,7 +59,8 @@ export function accessCalls({
     {
       lifecycleAccess: () => readAccess(requireMember(), bcryptCost),
       lifecycleAccessChange: async ({ command }) => {
-        const [running, request] = [requireMember(), command?.request]
+        const running = requireMember()
+        const request = command?.request
         if (!isAllowed(request)) throw new RequestError('NotAuthorized')
         await changeAccess(running, request, controller, recording())
         return {}

@@ -54,7 +54,8 @@ export class HealthExemptions {
 
   /** Returns the reason, or undefined if `/health` decides. */
   async find({ ownHosts, peerHosts, isPrepared, hasLeader }: MemberFacts): Promise<string | undefined> {
-    const [own, peers] = [ownHosts.filter(isName), peerHosts.filter(isName)]
+    const own = ownHosts.filter(isName)
+    const peers = peerHosts.filter(isName)
     // A single member needs no name, and its peer URL often has one that never resolves.
     const needed = isPrepared && !hasLeader && peerHosts.length > 0 ? [...own, ...peers] : []
     const [swarmReason, resolved] = await Promise.all([

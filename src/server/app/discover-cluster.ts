@@ -134,7 +134,11 @@ function createRegistryClient(registry: Registry): Client {
   const { endpoints, tls, credentials, dialTimeoutMs, requestTimeoutMs, keepAliveMs, keepAliveTimeoutMs } = registry
   return new Client({
     endpoints,
-    ...{ credentials, dialTimeoutMs, requestTimeoutMs, keepAliveMs, keepAliveTimeoutMs },
+    credentials,
+    dialTimeoutMs,
+    requestTimeoutMs,
+    keepAliveMs,
+    keepAliveTimeoutMs,
     tls: tls === undefined ? undefined : readTlsFiles(tls),
   })
 }

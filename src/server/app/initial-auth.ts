@@ -98,7 +98,8 @@ async function takeSteps(member: Member, { config, passwords, recording, logger 
   const change = (request: AccessRequest): Promise<unknown> => changeAccess(member, request, memberItself, recording)
   const root = auth.user(rootName)
   if (root === undefined) {
-    const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
+    const problem = findPasswordProblem(password)
+    const warning = findPasswordWarning(password)
     if (problem !== undefined) throw new Error(`the password ${problem}`)
     if (warning !== undefined) logger.warn(`the password of root ${warning}`, passwordSource(config))
     const hashedPassword = Buffer.from(await passwords.hash(password, requester)).toString('base64')

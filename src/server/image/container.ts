@@ -58,7 +58,8 @@ function awaitsImport(walDir: string): boolean {
 }
 
 function readHead(path: string): Buffer {
-  const [fd, head] = [openSync(path, 'r'), Buffer.alloc(logHeadBytes)]
+  const fd = openSync(path, 'r')
+  const head = Buffer.alloc(logHeadBytes)
   try {
     return head.subarray(0, readSync(fd, head))
   } finally {

@@ -67,7 +67,8 @@ export class FormerMembers {
     for (const name of await this.#files.list(this.#dataDir)) {
       const hex = name.slice(dataNames.obsoletePrefix.length)
       if (!name.startsWith(dataNames.obsoletePrefix) || !/^[\da-f]+$/.test(hex)) continue
-      const [path, id] = [join(this.#dataDir, name), BigInt(`0x${hex}`)]
+      const path = join(this.#dataDir, name)
+      const id = BigInt(`0x${hex}`)
       const isObsolete = isRemovedByQuorum(id) && !(await holdsOtherHistory(this.#files, path))
       await (isObsolete ? this.#delete(path) : this.#keep(path, id))
     }

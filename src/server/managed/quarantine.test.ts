@@ -12,7 +12,8 @@ import { waitInQuarantine } from './quarantine.ts'
 import { newVolumeRecord } from './volume-record.ts'
 
 test('a waiting pod logs a peer connection failure once and keeps polling', async () => {
-  const [trusted, other] = [new TestCa('trusted'), new TestCa('other')]
+  const trusted = new TestCa('trusted')
+  const other = new TestCa('other')
   const [own, foreign] = [trusted, other].map((from) => from.issue({ hosts: ['127.0.0.1'] }))
   let handshakes = 0
   const peer = createServer({ cert: foreign?.cert, key: foreign?.key }).listen(0, '127.0.0.1')

@@ -126,7 +126,8 @@ class Group implements AsyncDisposable {
     const { index } = applied
     const confState = decodeConfState(applied.confState)
     const snapshot = { index, term: applied.term, confState, data: Buffer.alloc(0) }
-    const [from, to] = [this.#id('leader'), this.#id('follower')]
+    const from = this.#id('leader')
+    const to = this.#id('follower')
     async function* interrupted(): AsyncGenerator<Buffer> {
       for await (const chunk of chunks) yield chunk
       await whileItTravels()

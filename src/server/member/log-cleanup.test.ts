@@ -16,7 +16,8 @@ test('both the received state and the state that a repair keeps are complete wit
   await using cluster = await startHosts(['a', 'b', 'c'], { storageEngine: 'rocksdb' })
   const { b } = cluster
   const { appliedIndex } = b.host.member.machine
-  const [transfer, swap] = [b.hold('transfer'), b.hold('swap')]
+  const transfer = b.hold('transfer')
+  const swap = b.hold('swap')
   b.findDamage()
   await transfer.reached()
   b.host.member.condition.report({ kind: 'hashCompared', differs: true })

@@ -28,7 +28,8 @@ function linkOf(initialTopology: string, given?: Packet, compression = true) {
 }
 
 test('packets from a member with another topology are dropped, and both topologies are logged once', () => {
-  const [here, there] = [linkOf('east=a;west=b'), linkOf('east=a,b')]
+  const here = linkOf('east=a;west=b')
+  const there = linkOf('east=a,b')
   assert.deepEqual(here.link.read(2n, here.sent), here.packet)
   for (let i = 0; i < 2; i++) assert.equal(here.link.read(2n, there.sent), undefined)
   assert.deepEqual(here.errors, [{ 'remote-peer-id': '2', here: 'east=a;west=b', there: 'east=a,b' }])

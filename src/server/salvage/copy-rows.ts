@@ -110,7 +110,8 @@ class RowSurvey {
   }
 
   #addRevision(revision: number): void {
-    const [from, to] = [this.#revision + 1, revision - 1]
+    const from = this.#revision + 1
+    const to = revision - 1
     if (from <= to) this.missingRevisions.push(from === to ? `revision ${from}` : `revisions ${from} to ${to}`)
     this.#revision = Math.max(this.#revision, revision)
   }

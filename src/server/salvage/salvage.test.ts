@@ -20,7 +20,8 @@ const valueFor = (key: string): string => createHash('shake256', { outputLength:
 // With RocksDB, the first half of the keys is in a table file, and the second half in RocksDB's log.
 before(async () => {
   for (const storageEngine of ['rocksdb', 'memory'] as const) {
-    const [dataDir, copy] = [join(root, `running-${storageEngine}`), join(root, storageEngine)]
+    const dataDir = join(root, `running-${storageEngine}`)
+    const copy = join(root, storageEngine)
     for (const keys of [allKeys.slice(0, 20), allKeys.slice(20)]) {
       await withRunningMember(realFiles, { config: { dataDir, storageEngine } }, async (host) => {
         for (const key of keys) {
@@ -60,7 +61,8 @@ function each(pattern: RegExp, change: (path: string) => Promise<void> = rm): Da
 }
 
 async function salvage(engine: string, damages: readonly Damage[], subdirectory = '') {
-  const [path, scratch] = [await mkdtemp(join(root, 'source')), await mkdtemp(join(root, 'scratch'))]
+  const path = await mkdtemp(join(root, 'source'))
+  const scratch = await mkdtemp(join(root, 'scratch'))
   await cp(join(root, engine), path, { recursive: true })
   for (const damage of damages) await damage(path)
   const changeTimes = async () =>
@@ -84,7 +86,9 @@ async function salvage(engine: string, damages: readonly Damage[], subdirectory 
   return { keys, losses: salvaged.losses.join('\n'), warnings: salvaged.warnings.join('\n') }
 }
 
-const [wal, table, engineLog] = [/\.wal$/, /\.sst$/, /\.log$/]
+const wal = /\.wal$/
+const table = /\.sst$/
+const engineLog = /\.log$/
 const cutEnd = async (path: string) => truncate(path, (await stat(path)).size - 20)
 const removeTable = at(table, 'key5', (path) => rm(path))
 

@@ -10,7 +10,9 @@ function shown(...pairs: Pair[]): { serial: bigint }[] {
 
 test('a certificate is revoked if it or an issuer is listed, in DER, PEM or concatenated PEM', () => {
   const authority = new TestCa('a')
-  const [one, two, three] = [authority.issue(), authority.issue(), authority.issue()]
+  const one = authority.issue()
+  const two = authority.issue()
+  const three = authority.issue()
   const lists = [authority.revoke([one.serial]), authority.revoke([two.serial])]
   const pem = lists.map(
     (der) => `-----BEGIN X509 CRL-----\r\nProc-Type: 4,CRL\r\n\r\n${der.toString('base64')}\r\n-----END X509 CRL-----`,
@@ -50,11 +52,13 @@ test('a certificate or a truncated list is not taken for an empty list', () => {
     assert.throws(() => parseRevocationList(file), /the list at byte 0 is damaged/)
 })
 
-const [begin, end] = ['-----BEGIN X509 CRL-----\n', '-----END X509 CRL-----\n']
+const begin = '-----BEGIN X509 CRL-----\n'
+const end = '-----END X509 CRL-----\n'
 const issuer = new TestCa('a')
 const derOf = (serial: string) => issuer.revoke([serial]).toString('latin1')
 const base64Of = (serial: string) => btoa(derOf(serial)).replace(/.{1,64}/g, '$&\n')
-const [first, second] = [begin + base64Of('10') + end, begin + base64Of('11') + end]
+const first = begin + base64Of('10') + end
+const second = begin + base64Of('11') + end
 const serialsIn = (file: string) => [...parseRevocationList(Buffer.from(file, 'latin1'))]
 
 const complete: Record<string, string> = {

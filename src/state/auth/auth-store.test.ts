@@ -215,7 +215,8 @@ test('key access for anonymous, known, unknown and root callers', () => {
 
 test('an identity from before a change is stale for key access, but not for admin checks', () => {
   const store = guarded()
-  const [ann, root] = [as(store, 'ann'), as(store, 'root')]
+  const ann = as(store, 'ann')
+  const root = as(store, 'root')
   store.addRole('another')
   assert.equal(store.checkRangeAccess(ann, 'read', 'a'), 'AuthOldRevision')
   assert.equal(store.checkRangeAccess(root, 'read', 'a'), 'AuthOldRevision')

@@ -18,7 +18,8 @@ test("ids match etcd's", () => {
 test('ids depend on the salt, but not on the order of URLs or members', () => {
   assert.equal(memberId(['http://b:1', 'http://a:1'], 't'), memberId(['http://a:1', 'http://b:1'], 't'))
   assert.notEqual(memberId(['http://a:1'], 't'), memberId(['http://a:1'], 'u'))
-  const [low, high] = [1n, 0xffff_ffff_ffff_ffffn]
+  const low = 1n
+  const high = 0xffff_ffff_ffff_ffffn
   assert.equal(computeClusterId([low, high]), computeClusterId([high, low]))
 })
 

@@ -28,7 +28,8 @@ test('members agree on the first ID and on all starts after any series of upgrad
         nonce: `n${index}`,
         timeMs: index,
         compactToFit: random.pick(['never', 'if-new']),
-        ...{ memberId: `${members.indexOf(member)}`, quotaBytes: index },
+        memberId: `${members.indexOf(member)}`,
+        quotaBytes: index,
       }
       const responding = upgraded().filter((each) => hasMissedUpdate(each.origin, announcement))
       for (const each of upgraded()) each.origin = mergeOrigin(each.origin, announcement, index, 'c')

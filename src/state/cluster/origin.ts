@@ -65,7 +65,12 @@ export function deriveOrigin(kind: 'restored' | 'forced' | 'replica', from: Prov
   // A replica need not assume a setting, because it can ask its source later.
   const inheritsIfNew = wasIfNewActive(origin, kind === 'replica' ? 'never' : from.compactToFit)
   return Origin.create({
-    ...{ kind, source, sourceRevision: revision, startRevision: revision + skipped, version: 1, inheritsIfNew },
+    kind,
+    source,
+    sourceRevision: revision,
+    startRevision: revision + skipped,
+    version: 1,
+    inheritsIfNew,
     predecessors: mergePredecessors([...parent, ...others, ...inheritPredecessors(origin)]),
   })
 }
@@ -76,7 +81,11 @@ export function promoteOrigin(origin: Origin, source: HistoryEnd, timeMs: number
     ...origin,
     isFoundedEmpty: false,
     startRevision: 0,
-    ...{ kind: 'promoted', timeMs, source: '', sourceRevision: source.revision, version: origin.version + 1 },
+    kind: 'promoted',
+    timeMs,
+    source: '',
+    sourceRevision: source.revision,
+    version: origin.version + 1,
     predecessors: mergePredecessors([{ start: '', ...source, isSource: true }, ...inheritPredecessors(origin)]),
   }
 }
@@ -113,7 +122,8 @@ export function mergeOrigin(
 ): Origin {
   const { origin: announced = adoptedOrigin, nonce, timeMs } = announcement
   const assign = (origin: Origin): Origin => ifAssigned(origin) ?? { ...origin, id: nonce, timeMs, index, clusterId }
-  const [ours, theirs] = [assign(own), assign(announced)]
+  const ours = assign(own)
+  const theirs = assign(announced)
   const { id, index: assignedAt } = ours.index < theirs.index ? ours : theirs
   const later = (ours.version - theirs.version || theirs.index - ours.index) > 0 ? ours : theirs
   const byIndex = new Map([...own.starts, ...announced.starts, { index, nonce }].map((each) => [each.index, each]))
@@ -124,7 +134,10 @@ export function mergeOrigin(
   const isKnown = (mark: IfNewMark): boolean => [own, announced].some((each) => each.id === id && each[mark])
   const isFoundedEmpty = (establishes('isFoundedEmpty') && isUnwritten) || isKnown('isFoundedEmpty')
   return {
-    ...{ ...later, id, index: assignedAt, starts },
+    ...later,
+    id,
+    index: assignedAt,
+    starts,
     isFoundedEmpty: isKind(later, 'empty') && isFoundedEmpty,
     inheritsIfNew: establishes('inheritsIfNew') || isKnown('inheritsIfNew'),
     memberSettings: mergeSettings(own, announcement, index),

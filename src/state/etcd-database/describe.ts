@@ -18,7 +18,8 @@ const tombstoneBytes = 18
 export async function describeDatabase({ bolt }: EtcdDatabase): Promise<DatabaseSummary> {
   const live = new LargeSet<string>()
   const reader = new RowReader()
-  let [hash, revision] = [0, 0]
+  let hash = 0
+  let revision = 0
   for (const bucket of bolt.buckets) {
     hash = crc32c(Buffer.from(bucket), hash)
     for await (const rows of bolt.scan(bucket)) {

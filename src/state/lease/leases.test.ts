@@ -112,7 +112,8 @@ test('the estimated heap includes each attached key once, until it is detached o
   const leases = new Leases(new RowCounter())
   leases.grant({ id: 1n, ttlSeconds: 10 })
   const empty = leases.heapBytes
-  const [a, b] = ['a'.repeat(100_000), 'b'.repeat(100_000)]
+  const a = 'a'.repeat(100_000)
+  const b = 'b'.repeat(100_000)
   const keysCounted = (): number => Math.round((leases.heapBytes - empty) / 100_000)
   for (const key of [a, a, b, b]) leases.attach(1n, key)
   assert.equal(keysCounted(), 2)

@@ -302,7 +302,8 @@ test('stopping in the middle of an apply leaves no trace in the engine or the ro
   const test = await TestStore.open({ steps: tinySteps })
   for (const key of ['a', 'b', 'c']) test.store.applyPut(putOf(key, 'value'))
   await test.flush()
-  const [rows, counted] = [[...test.engine.rows.keys()], test.counts.toRowCounts()]
+  const rows = [...test.engine.rows.keys()]
+  const counted = test.counts.toRowCounts()
   let pauses = 0
   await test.apply(test.store.applyDeleteRange({ key: 'a', rangeEnd: 'z', prevKv: false }), async () => {
     pauses++

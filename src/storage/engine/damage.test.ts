@@ -63,7 +63,8 @@ test('a read error is recognized by the call or the code that failed, and not by
 
 test('the latch forgets a read error, but lasting damage replaces one and stays', () => {
   const latch = new DamageLatch()
-  const [passing, lasting] = [readError('/state', 'a'), damageError('/state', 'b')]
+  const passing = readError('/state', 'a')
+  const lasting = damageError('/state', 'b')
   const heard: unknown[] = []
   latch.listen((damage) => heard.push(damage))
   latch.report(passing)

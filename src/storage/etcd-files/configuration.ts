@@ -48,7 +48,8 @@ export class ConfigurationReader {
   result(): Configuration | undefined {
     if (this.#base === undefined) return undefined
     const { index: from, configuration } = this.#base
-    const [voters, learners] = [new Set(configuration.voters), new Set(configuration.learners)]
+    const voters = new Set(configuration.voters)
+    const learners = new Set(configuration.learners)
     for (const { index, type, id } of this.#changes) {
       if (index <= from || (type !== changes.addVoter && type !== changes.addLearner && type !== changes.remove))
         continue

@@ -79,7 +79,9 @@ export async function readEtcdLog(
   onEntry?: (entry: WalEntry) => void,
 ): Promise<EtcdLog> {
   let metadata: WalMetadata | undefined
-  let [lastIndex, term, hasHistory] = [0, 0, false]
+  let lastIndex = 0
+  let term = 0
+  let hasHistory = false
   const configuration = new ConfigurationReader()
   for await (const { type, data } of readRecords(files, names)) {
     if (type === recordTypes.metadata) metadata = WalMetadata.decode(data)

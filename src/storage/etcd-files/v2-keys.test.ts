@@ -29,7 +29,8 @@ function snapFile(index: number, names: readonly string[]): Buffer {
 }
 
 type Request = readonly [path: string, request?: V2RequestInit]
-const [x, y] = [Buffer.from('x'), Buffer.from('y')]
+const x = Buffer.from('x')
+const y = Buffer.from('y')
 const second = 1_000_000_000n
 const put: Request = ['/1/d/a', { val: x }]
 const expiring: Request = ['/1/d/a', { expiration: 5n * second }]

@@ -138,7 +138,8 @@ function addStoredKeys(keys: Map<string, V2Key>, { Path, Value, ExpireTime, Chil
 
 function applyPut(keys: Map<string, V2Key>, path: string, request: V2Request): void {
   const { prevExist, refresh, expiration } = request
-  const [value, expiresMs] = [request.val.toString(), expiration === 0n ? Infinity : toMs(expiration)]
+  const value = request.val.toString()
+  const expiresMs = expiration === 0n ? Infinity : toMs(expiration)
   const old = keys.get(path)
   if (old === undefined) {
     const mustExist = prevExist.length > 0 ? prevExist[0] === 1 : hasComparison(request)

@@ -333,7 +333,8 @@ test('wal: a damaged segment is needed while it may hold an uncommitted slot', a
 })
 
 test('wal: later segments from another log do not replace the earlier ones', async () => {
-  const [own, foreign] = [await partlyCovered(), await partlyCovered({ metadata: 'else' })]
+  const own = await partlyCovered()
+  const foreign = await partlyCovered({ metadata: 'else' })
   const { refused } = await start(new Map([...own.slice(0, 2), ...foreign.slice(2)]))
   assert.match(refused?.message ?? '', /belongs to another log/)
 })

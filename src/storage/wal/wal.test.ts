@@ -244,7 +244,8 @@ test('wal: release deletes only segments below both its index and the last snaps
   assert.equal(await wal.release(20), 0, 'no snapshot yet')
   await wal.markSnapshot(mark(10))
   const before = wal.stats.segments
-  const [toFive, toTwenty] = [await wal.release(5), await wal.release(20)]
+  const toFive = await wal.release(5)
+  const toTwenty = await wal.release(20)
   assert.ok(toFive > 0 && toTwenty > 0, `${toFive} and ${toTwenty} of ${before}`)
   assert.equal(wal.stats.segments, before - toFive - toTwenty)
   const found = await reopened(disk)

@@ -77,7 +77,8 @@ async function proxyOf(onRenewal: (count: number) => 'answer' | 'keep' | 'break'
 
 test('concurrent renewals of a lease are coalesced on one stream, which closes with the last client', async () => {
   await using proxy = await proxyOf((count) => (count < 3 ? 'keep' : 'answer'))
-  const [a, b] = [proxy.open(), proxy.open()]
+  const a = proxy.open()
+  const b = proxy.open()
   a.renew(5n)
   b.renew(5n)
   b.renew(6n)
@@ -103,7 +104,8 @@ test('a renewal whose response is lost is resent', async () => {
 
 test('a rejected token closes only the streams that use it', async () => {
   await using proxy = await proxyOf((count) => (count === 1 ? 'refuse' : 'answer'))
-  const [old, fresh] = [proxy.open({ token: 'old' }), proxy.open({ token: 'new' })]
+  const old = proxy.open({ token: 'old' })
+  const fresh = proxy.open({ token: 'new' })
   old.renew(5n)
   await old.over
   assert.equal(old.failure?.message, 'etcdserver: invalid auth token')

@@ -202,8 +202,17 @@ function drawBystanders(random: Random, identities: readonly string[]): Group[] 
     ['large put', 'large writes', 1500, 1, random.between(500_000, 1_400_000)],
   ]
   return rows.map(([name, kind, intervalMs, keys, valueBytes]) => ({
-    ...{ name: `bystander's ${name}`, kind, identities, connections: 1, workers: 1, intervalMs, link: {} },
-    ...{ prefix: `/bystander/${slug(name)}/`, keys, valueBytes, span: keys },
+    name: `bystander's ${name}`,
+    kind,
+    identities,
+    connections: 1,
+    workers: 1,
+    intervalMs,
+    link: {},
+    prefix: `/bystander/${slug(name)}/`,
+    keys,
+    valueBytes,
+    span: keys,
   }))
 }
 

@@ -123,7 +123,8 @@ async function compare(): Promise<number> {
   const minutes = (): number => (performance.now() - startMs) / 60_000
   const situations = drawSituations(options.seed)
   const worse: number[] = []
-  let [compared, skipped] = [0, 0]
+  let compared = 0
+  let skipped = 0
   for (
     let number = 1;
     options.situation === undefined ? minutes() < options.minutes : number <= options.situation;

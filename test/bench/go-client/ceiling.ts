@@ -20,7 +20,8 @@ export async function ceiling(run: Run): Promise<Figures> {
   const figures: Record<string, number> = {}
   for (const workers of [64, 1000]) {
     const { pid } = defined(cluster.members[await cluster.leaderIndex()], 'the leader is a member')
-    const [mainBefore, allBefore] = [mainThreadSeconds(pid), cpuSeconds([pid])]
+    const mainBefore = mainThreadSeconds(pid)
+    const allBefore = cpuSeconds([pid])
     const renewals = await renew(workers, 10)
     const mainSeconds = (mainThreadSeconds(pid) - mainBefore) / renewals.count
     failed += renewals.failed

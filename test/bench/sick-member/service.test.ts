@@ -15,7 +15,8 @@ async function startMember(t: TestContext, name: string) {
 }
 
 test('a Service without a ready member refuses new connections, and keeps the open ones', async (t) => {
-  const [first, second] = [await startMember(t, 'first'), await startMember(t, 'second')]
+  const first = await startMember(t, 'first')
+  const second = await startMember(t, 'second')
   await using service = await Service.start([first, second])
   const reachedMember = async (agent = new Agent()): Promise<string> => {
     const [response] = await once(get(`http://${service.endpoint}`, { agent }), 'response')

@@ -106,7 +106,8 @@ export async function damageRandomFile(
   only?: Part,
 ): Promise<Damage> {
   for (;;) {
-    const [part, fault] = [only ?? random.pick(weightedParts), random.pick(faults)]
+    const part = only ?? random.pick(weightedParts)
+    const fault = random.pick(faults)
     const targets = [...(await readVersion(directory))].flatMap(([file, current]) => {
       const older = history.flatMap((files) => files.get(file) ?? []).filter(({ used }) => !used.equals(current.used))
       const target = { ...current, file, older, path: join(directory, file) }

@@ -71,7 +71,8 @@ export class Trial {
 
   async run(): Promise<TrialResult> {
     const { server, load } = this.#cluster
-    const [random, victim] = [this.#random, this.#victim]
+    const random = this.#random
+    const victim = this.#victim
     const role = random.pick(['leader', 'follower'] as const)
     const state = random.pick(['running', 'running', 'stopped', 'killed'] as const)
     const isRestartClean = random.chance(0.5)

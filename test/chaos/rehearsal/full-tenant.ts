@@ -60,7 +60,8 @@ export class FullTenant {
       const { kvs } = await scope.until("the tenant's keys are read", () => admin.kv.get(prefix, { prefix: true }))
       return kvs.map(({ key, value }) => `${key} ${value.length}`)
     }
-    const [before, revision] = [await read(), await currentRevision(this.#site)]
+    const before = await read()
+    const revision = await currentRevision(this.#site)
     await scope.until("the tenant's keys are deleted", () => admin.kv.delete(prefix, { prefix: true }))
     await this.#setLimits({ writeBytesPerSecond })
     await archiver.waitFor(revision + 1)

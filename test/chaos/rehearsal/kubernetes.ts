@@ -57,7 +57,8 @@ export class Kubernetes {
     assert.ok(missed.length === 0, `the informer missed the acknowledged writes at revisions ${missed.join(', ')}`)
 
     const informerRelists = this.#informerRelists
-    const [before, after] = [this.#caches, await this.#readCaches()]
+    const before = this.#caches
+    const after = await this.#readCaches()
     const unexplained = findUnexplainedRelists(before, after, compactRevision)
     assert.ok(unexplained.length === 0, `no compaction explains that the API server relisted ${unexplained.join(', ')}`)
     for (const [resource, { lists }] of before) this.explainedRelists += (after.get(resource)?.lists ?? lists) - lists

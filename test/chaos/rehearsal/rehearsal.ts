@@ -110,7 +110,8 @@ export class Rehearsal implements AsyncDisposable {
     const log = this.#log
     const skips = this.#skips
     for (const line of describeScale(this.#settings)) log(line)
-    const [withGo, withKubernetes] = [!('the Go tenant' in skips), !('Kubernetes' in skips)]
+    const withGo = !('the Go tenant' in skips)
+    const withKubernetes = !('Kubernetes' in skips)
     if (withGo) buildGenerators()
     const site = await scope.step('the start of the cluster', () => startSite(scope, processes, this.#settings))
     if (processes.noCgroups !== undefined) skips['the memory limits'] = processes.noCgroups

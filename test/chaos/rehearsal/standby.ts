@@ -44,7 +44,8 @@ export class Standby {
   async waitForQuotas(): Promise<void> {
     const { scope, admin } = this.#site
     await scope.until("the standby has the cluster's quotas", async () => {
-      const [copied, original] = [await this.#client.quotas.list({ serializable: true }), await admin.quotas.list()]
+      const copied = await this.#client.quotas.list({ serializable: true })
+      const original = await admin.quotas.list()
       return isDeepStrictEqual(copied.quotas, original.quotas)
     })
   }

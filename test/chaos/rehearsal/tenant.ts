@@ -122,7 +122,8 @@ export class TypeScriptTenant implements Tenant {
     const txn = { compare: [lock.heldComparison()], success: [op.put(guardedKey, 'typescript', { prevKv: true })] }
     const [put] = (await client.kv.txn(txn).catch(() => undefined))?.results ?? []
     if (put?.kind !== 'put') return
-    const [read, replaced] = [before.kvs[0]?.modRevision, put.prevKv?.modRevision]
+    const read = before.kvs[0]?.modRevision
+    const replaced = put.prevKv?.modRevision
     assert.ok(read === replaced, `${this.name} held the lock and read revision ${read}, but replaced ${replaced}`)
     this.#locks++
   }

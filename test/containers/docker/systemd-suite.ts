@@ -38,7 +38,8 @@ async function bootMachine(t: TestContext, number: number) {
 
 test('the unit times out without peers, starts with a quorum, restarts after a crash and stops cleanly', async (t) => {
   await run('docker', 'network', 'create', '--internal', '--subnet=198.18.9.0/24', 'machines')
-  const [first, second] = [await bootMachine(t, 1), await bootMachine(t, 2)]
+  const first = await bootMachine(t, 1)
+  const second = await bootMachine(t, 2)
   t.after(() => run('docker', 'network', 'rm', 'machines'))
   const show = (property: string) => first(`systemctl show --value --property=${property} keelson`)
 

@@ -358,7 +358,8 @@ test('the explorer', async (t) => {
     const claim = async (leaseId: bigint) =>
       (await client.kv.put(`queue/${leaseId.toString(16)}`, '', { leaseId })).header.revision
     const acquired = async () => (await client.call(methods.locks, { prefix: 'queue/' })).locks[0]?.acquiredRevision
-    const [first, second] = [(await client.leases.grant(3600)).id, (await client.leases.grant(3600)).id]
+    const first = (await client.leases.grant(3600)).id
+    const second = (await client.leases.grant(3600)).id
     const created = await claim(first)
     await claim(second)
     assert.equal(await acquired(), created)

@@ -79,7 +79,8 @@ test('without a leader, requests that need one fail immediately with hasleader a
   await client.put('k', 'v')
   await client.call(methods.leaseGrant, { id: 7n, ttl: 600 })
 
-  const [patient, impatient] = [watch(client, 'false'), watch(client, 'true')]
+  const patient = watch(client, 'false')
+  const impatient = watch(client, 'true')
   for (const answers of [patient, impatient]) assert.equal((await answers.next()).created, true)
   const keepAlive = client.stream(methods.leaseKeepAlive)
   const renewals = new StreamReader<LeaseKeepAliveResponse>(keepAlive)

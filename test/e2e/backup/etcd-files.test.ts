@@ -89,10 +89,8 @@ test('a Keelson snapshot is a valid etcd snapshot: etcdutl reports the same stat
     await keelsonctl('snapshot', 'save', file, '--endpoints', server.endpoint)
   }
   for (const format of ['simple', 'json', 'table']) {
-    const [ours, theirs] = [
-      await keelsonctl('snapshot', 'status', file, '-w', format),
-      await etcdutl('snapshot', 'status', file, '-w', format),
-    ]
+    const ours = await keelsonctl('snapshot', 'status', file, '-w', format)
+    const theirs = await etcdutl('snapshot', 'status', file, '-w', format)
     assert.equal(ours, theirs)
   }
   await etcdutl('snapshot', 'restore', file, '--data-dir', join(folder.path, 'etcd'))
@@ -115,7 +113,8 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
     await keelsonctl('snapshot', 'save', file, '--endpoints', etcd.endpoint)
     await etcd.stop()
   }
-  const [ours, theirs] = [join(folder.path, 'ours'), join(folder.path, 'theirs')]
+  const ours = join(folder.path, 'ours')
+  const theirs = join(folder.path, 'theirs')
   await keelsonctl('snapshot', 'restore', file, '--data-dir', ours, ...findMoveFlags('keelsonctl snapshot restore'))
   await etcdutl('snapshot', 'restore', file, '--data-dir', theirs)
   for (const dataDir of [ours, theirs, join(folder.path, 'etcd')]) {

@@ -39,7 +39,8 @@ const env = {
 Object.assign(process.env, env)
 const identity = await generateX25519Identity()
 const recipient = await identityToRecipient(identity)
-const [keyFile, wrongKeyFile] = [join(folder, 'key'), join(folder, 'wrong-key')]
+const keyFile = join(folder, 'key')
+const wrongKeyFile = join(folder, 'wrong-key')
 before(async () => {
   await writeFile(keyFile, identity)
   await writeFile(wrongKeyFile, await generateX25519Identity())
@@ -280,7 +281,8 @@ test("a copy writes next to production's silent archiver, and is the latest only
 
 test('a revision that two histories have is refused with the choices, unless a connected cluster decides', async (t) => {
   const archive = await openArchive(testDirectory(t))
-  const [from, disk] = [join(folder, 'early.db'), join(folder, 'restored-without-bump')]
+  const from = join(folder, 'early.db')
+  const disk = join(folder, 'restored-without-bump')
   async function putAndArchive(cluster: Awaited<ReturnType<typeof install>>, count: number): Promise<void> {
     await using running = startArchiver(archive, cluster.endpoints)
     await running.catchUp()
@@ -317,7 +319,8 @@ test('a wiped store is passed over until it has a key, and a restore of the lost
   const target = testDirectory(t)
   const [port = 0] = await freePorts(1)
   const archive = await openArchive(`${target}/k-archive`)
-  const [from, report] = [`${target}/k-20250101T000000Z.db`, `${target}/report`]
+  const from = `${target}/k-20250101T000000Z.db`
+  const report = `${target}/report`
   async function saveAndReport(cluster: Awaited<ReturnType<typeof install>>) {
     await cluster.save(`${target}/k-{time}.db`, '--keep=2', `--report-file=${report}`)
     const { notContinued, replaced, doubt } = JSON.parse(await readFile(report, 'utf8'))

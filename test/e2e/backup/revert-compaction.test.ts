@@ -167,7 +167,8 @@ for (const setting of ['never', 'if-new'])
         for (const member of members.slice(2)) member.args = [...member.args, quota]
       },
     })
-    const [member, frozen] = [cluster.member(0), cluster.member(2)]
+    const member = cluster.member(0)
+    const frozen = cluster.member(2)
     // A member that restarts is not the leader afterwards.
     await frozen.stop()
     await frozen.start()

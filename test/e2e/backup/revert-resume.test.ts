@@ -46,7 +46,13 @@ async function makeMistake(t: TestContext, endpoint: string, prefix: string) {
   const release = () => client.quotas.remove(prefix)
   const compact = async () => client.kv.compact((await client.kv.put('elsewhere', '')).header.revision)
   return {
-    ...{ client, revision, command, state, directory, release, compact },
+    client,
+    revision,
+    command,
+    state,
+    directory,
+    release,
+    compact,
     /** Starts the revert, and holds it at its first write until `release`. */
     hold,
     /** Kills the revert at its first write, and compacts its revision. */
@@ -185,7 +191,8 @@ test('a large revert', async (t) => {
 })
 
 test('a copy is not used in another cluster with the same IDs, nor after a rollback of the disk', full, async (t) => {
-  const [dataDir, earlier] = [testDirectory(t), testDirectory(t)]
+  const dataDir = testDirectory(t)
+  const earlier = testDirectory(t)
   const start = () => KeelsonProcess.start({ dataDir, args })
   await (await start()).stop()
   cpSync(dataDir, earlier, { recursive: true })

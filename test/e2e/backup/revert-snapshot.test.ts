@@ -24,7 +24,9 @@ async function run({ endpoints }: { readonly endpoints: readonly string[] }, ...
 test('one prefix returns from an encrypted snapshot after a compaction', async (t) => {
   await using server = await TestServer.start()
   const directory = testDirectory(t)
-  const [file, keyFile, key] = [join(directory, 'a.db.age'), join(directory, 'key'), await generateX25519Identity()]
+  const file = join(directory, 'a.db.age')
+  const keyFile = join(directory, 'key')
+  const key = await generateX25519Identity()
   writeFileSync(keyFile, key)
   for (const name of ['/app/a', '/app/b', '/app/gone', '/other']) await run(server, 'put', name, 'old')
   await run(server, 'del', '/app/gone')
@@ -61,7 +63,8 @@ test('one prefix returns from an encrypted snapshot after a compaction', async (
 test('the snapshot of another cluster with the same member IDs is rejected', { skip: fullFormOnly }, async (t) => {
   await using first = await KeelsonProcess.start({ dataDir: testDirectory(t) })
   await using second = await KeelsonProcess.start({ dataDir: testDirectory(t) })
-  const [own, twin] = [{ endpoints: [first.endpoint] }, { endpoints: [second.endpoint] }]
+  const own = { endpoints: [first.endpoint] }
+  const twin = { endpoints: [second.endpoint] }
   assert.equal(await run(own, 'member', 'list'), await run(twin, 'member', 'list'))
   const file = join(testDirectory(t), 'a.db')
   await run(own, 'put', '/app/a', 'old')

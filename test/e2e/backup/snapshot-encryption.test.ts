@@ -29,7 +29,8 @@ import { commandOutput } from '../../support/run-command.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-const [identity, otherIdentity] = [await generateX25519Identity(), await generateX25519Identity()]
+const identity = await generateX25519Identity()
+const otherIdentity = await generateX25519Identity()
 const publicKey = await identityToRecipient(identity)
 const recipient = `--recipient=${publicKey}`
 const store = await openSnapshotStore('.', defaultStoreFlags, {})

@@ -23,7 +23,8 @@ test('a member that is cut off is passed over, and its own snapshot deletes noth
   await using server = await TestServer.start({ members: 3 })
   const [cutOff = '', ...others] = server.endpoints
   const directory = testDirectory(t)
-  const [file, pattern] = [join(testDirectory(t), 'etcd.db'), join(directory, '{time}.db')]
+  const file = join(testDirectory(t), 'etcd.db')
+  const pattern = join(directory, '{time}.db')
   const first = '20200101T000000Z.db'
   assert.equal((await save(join(directory, first), [cutOff])).stderr, '')
   await server.client({ endpoints: cutOff }).put('early', '1')

@@ -70,7 +70,8 @@ test('a file that cannot be read is renamed only if it is older than the cluster
 
 test('a renamed file belongs to no series, and is not pruned', { skip: fullFormOnly }, async (t) => {
   const directory = testDirectory(t)
-  const [name, pattern] = [join(directory, 'k-20200101T000000Z.db'), join(directory, 'k-{time}.db')]
+  const name = join(directory, 'k-20200101T000000Z.db')
+  const pattern = join(directory, 'k-{time}.db')
   await save(name, reinstalled)
   const kept = (await save(name, original)) ?? assert.fail('not renamed')
   assert.deepEqual(
@@ -115,7 +116,8 @@ test('a restored cluster replaces the file that it came from, and keeps a later 
 }, async (t) => {
   const directory = testDirectory(t)
   await using source = await TestServer.start()
-  const [early, late] = [join(directory, 'early.db'), join(directory, 'late.db')]
+  const early = join(directory, 'early.db')
+  const late = join(directory, 'late.db')
   await source.client().put('seed', '1')
   await save(early, source)
   await source.client().put('order', 'precious')

@@ -18,7 +18,8 @@ import { testDirectory } from '../../support/temporary-directory.ts'
 
 const recipient = `--recipient=${await identityToRecipient(await generateX25519Identity())}`
 const folder = testDirectory({ after })
-const [early, late] = [join(folder, 'early.db'), join(folder, 'late-20250101T000000Z.db')]
+const early = join(folder, 'early.db')
+const late = join(folder, 'late-20250101T000000Z.db')
 
 async function snapshot(...words: string[]): Promise<string> {
   const { status, stdout, stderr } = await runKeelsonctl(['snapshot', ...words])
@@ -102,7 +103,8 @@ for (const [name, expected] of [
 test('a cluster that etcd has restored has the same hash, and does not inherit the origin', {
   skip: fullFormOnly || etcdMissing(),
 }, async () => {
-  const [dataDir, saved] = [join(folder, 'on etcd'), join(folder, 'etcd.db')]
+  const dataDir = join(folder, 'on etcd')
+  const saved = join(folder, 'etcd.db')
   const status = await commandOutput(etcdutlProgram(), ['snapshot', 'status', late])
   assert.equal(await snapshot('status', late), status)
   await commandOutput(etcdutlProgram(), ['snapshot', 'restore', late, `--data-dir=${dataDir}/etcd`])

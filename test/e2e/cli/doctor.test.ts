@@ -29,7 +29,9 @@ test('doctor tells a member that it cannot reach from a member that is down', as
       member.args = [...member.args, `--advertise-client-urls=${created.member(0).clientUrl}`]
     },
   })
-  const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const first = cluster.member(0)
+  const second = cluster.member(1)
+  const third = cluster.member(2)
   /** Waits for the expected output. No output before it may give `forbidden` advice. */
   const expect = (
     at: ClusterMember,

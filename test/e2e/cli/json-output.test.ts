@@ -231,7 +231,8 @@ async function run(words: readonly string[], input = '', variables: NodeJS.Proce
 
 async function readFirstLine(words: readonly string[]) {
   const child = spawn(process.execPath, [keelsonctlProgram, ...words], { env: environment })
-  const [closed, stderr] = [once(child, 'close'), text(child.stderr)]
+  const closed = once(child, 'close')
+  const stderr = text(child.stderr)
   const { value } = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next()
   child.kill('SIGINT')
   await closed

@@ -320,7 +320,8 @@ function errorOf({ stderr }: CommandResult): string {
 }
 
 async function keelsonctl(endpoint: string, args: readonly string[], stdin = ''): Promise<CommandResult> {
-  const [stdout, stderr] = [new Collected(), new Collected()]
+  const stdout = new Collected()
+  const stderr = new Collected()
   const streams = { stdin: Readable.from([Buffer.from(stdin)]), stdout, stderr }
   const environment = { PATH: process.env['PATH'] }
   const status = await runProgram(program, ['--endpoints', endpoint, ...args], environment, streams)

@@ -92,7 +92,8 @@ test('one member, first without authentication and then with it', async (t) => {
     using client = new TestClient(server.endpoint)
     const token = await fetchAuthToken(client, 'root', 'rootpw')
     for (const port of ports) {
-      const [nobody, ann] = [await ConsoleApiClient.open(port), await ConsoleApiClient.open(port, annLogin)]
+      const nobody = await ConsoleApiClient.open(port)
+      const ann = await ConsoleApiClient.open(port, annLogin)
       assert.equal(await nobody.status(put, pair, { authorization: token }), 401)
       assert.equal(await ann.status(put, pair), 200)
       assert.equal(await ann.status(put, { key: btoa('k') }, { 'grpc-metadata-token': token }), 403)
@@ -112,10 +113,8 @@ test('one member, first without authentication and then with it', async (t) => {
   })
 
   await t.test('logging out or changing the password closes the session and its watches', async () => {
-    const [first, second] = [
-      await ConsoleApiClient.open(server.endpoint, annLogin),
-      await ConsoleApiClient.open(server.endpoint, annLogin),
-    ]
+    const first = await ConsoleApiClient.open(server.endpoint, annLogin)
+    const second = await ConsoleApiClient.open(server.endpoint, annLogin)
     const watch = await first.call('api/v3/watch', { create_request: { key: pair.key } })
     await Promise.all([assert.rejects(watch.text()), first.call(routes.logout)])
     assert.deepEqual([await first.status(put, pair), await second.status(put, pair)], [401, 200])

@@ -278,7 +278,8 @@ test('a member without the flag does not turn if-new off for a restore, until it
 })
 
 test('a joining member agrees on the founding, and if-new stays active through an archive', full, async (t) => {
-  const [location, snapshot] = [testDirectory(t), join(testDirectory(t), 'snapshot.db')]
+  const location = testDirectory(t)
+  const snapshot = join(testDirectory(t), 'snapshot.db')
   await using cluster = await startCluster({ members: 1, args: flags(MiB) })
   const joiner = await cluster.newMember([`--join=${cluster.member(0).peerUrl}`])
   await joiner.start()

@@ -70,7 +70,8 @@ for (const { engine, sizes } of rows) {
     assert.equal(digest(Buffer.from(kvs[0]?.value ?? '', 'base64')), digest(value('replicated')))
 
     await using folder = await temporaryDirectory()
-    const [file, dataDir] = [join(folder.path, 'state.snap'), join(folder.path, 'restored')]
+    const file = join(folder.path, 'state.snap')
+    const dataDir = join(folder.path, 'restored')
     for (const args of [
       ['snapshot', 'save', file, '--endpoints', first.endpoint],
       ['snapshot', 'restore', file, '--data-dir', dataDir, '--storage-engine', engine],

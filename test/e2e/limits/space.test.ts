@@ -91,7 +91,8 @@ test('--auto-disarm-nospace=false: the alarm must be disarmed manually, as in et
 
 test('the log and doctor name the limit that raised the alarm, also at another member and after a restart', async () => {
   await using cluster = await startCluster({ members: 2, args: ['--quota-backend-bytes=1000000'] })
-  const [raiser, other] = [cluster.member(0), cluster.member(1)]
+  const raiser = cluster.member(0)
+  const other = cluster.member(1)
   // The store stays almost empty, so its usage does not show the limit.
   await assert.rejects(raiser.client.put('large', randomBytes(1_100_000)), noSpace)
   const namesQuota = (start: string) => (line: LogLine) =>

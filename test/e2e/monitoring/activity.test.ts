@@ -14,7 +14,9 @@ import { annLogin, enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
 test('clients and authors', async (t) => {
   await using cluster = await TestCluster.create({ args: ['--bcrypt-cost=4'] })
-  const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const first = cluster.member(0)
+  const second = cluster.member(1)
+  const third = cluster.member(2)
   second.args = [...second.args, '--grpc-host=grpc-js']
   const metricsEndpoint = `127.0.0.1:${await freePorts(1)}`
   third.args = [...third.args, `--listen-metrics-urls=http://${metricsEndpoint}`]

@@ -235,7 +235,8 @@ test('the SDK is loaded only when tracing is enabled, and never with a context m
   await using data = await temporaryDirectory()
   const collector = await startCollector()
   t.after(collector.close)
-  const [preload, list] = [join(data.path, 'preload.cjs'), join(data.path, 'modules')]
+  const preload = join(data.path, 'preload.cjs')
+  const list = join(data.path, 'modules')
   await writeFile(
     preload,
     `const describe = () => JSON.stringify({

@@ -116,7 +116,8 @@ async function checkVoyagerCluster(
 ): Promise<void> {
   const { home, globalBin, run } = machine
   const ports = await freePorts(2 * size)
-  const [clientPorts, peerPorts] = [ports.slice(0, size), ports.slice(size)]
+  const clientPorts = ports.slice(0, size)
+  const peerPorts = ports.slice(size)
   const cluster = peerPorts.map((port, i) => `n${i + 1}=http://127.0.0.1:${port}`).join()
   const data = await mkdtemp(join(home, 'data-'))
   const members = clientPorts.map((port, i) => {

@@ -66,7 +66,8 @@ class Load {
   async write(client: TestClient, writer: number, onAcknowledged: () => void): Promise<void> {
     for (;;) {
       const value = Buffer.from(`${writer}.${++this.#written}.`.padEnd(this.#entropy.below(600), '.'))
-      const [key, other] = [`k${this.#entropy.below(40)}`, `o${writer}`]
+      const key = `k${this.#entropy.below(40)}`
+      const other = `o${writer}`
       const kind = this.#entropy.below(10)
       if (kind === 0) {
         const { header, deleted } = await client.call(methods.deleteRange, { key })

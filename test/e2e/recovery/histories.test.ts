@@ -15,7 +15,9 @@ const keptStates = async ({ dataDir }: ClusterMember) =>
 
 test('members restored from different backups serve only once a majority agrees, and keep their data', async () => {
   await using cluster = await startCluster()
-  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const a = cluster.member(0)
+  const b = cluster.member(1)
+  const c = cluster.member(2)
   const backup = (value: string): string => `${a.dataDir}.${value}.db`
   for (const value of ['older', 'newer']) {
     await a.client.put('k', value)

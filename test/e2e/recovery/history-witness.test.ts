@@ -19,7 +19,9 @@ for (const leading of ['ally', 'opponent']) {
       skip: (leading === 'ally' || isCompacted) && fullFormOnly,
     }, async () => {
       await using cluster = await startCluster({ args: ['--snapshot-catchup-entries=10'] })
-      const [witness, ally, opponent] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+      const witness = cluster.member(0)
+      const ally = cluster.member(1)
+      const opponent = cluster.member(2)
       const backup = (name: string): string => `${witness.dataDir}.${name}.db`
       for (const key of ['older', 'newer']) {
         await witness.client.put(key, 'v')

@@ -32,7 +32,8 @@ test('a member on an older copy of its disk exits with code 7 and advice', { ski
 test('a member whose peers were restored from older copies exits with code 7 instead of serving other data', async () => {
   // The copy must not cause an election, because terms cannot tell two histories apart that use the same term.
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
-  const [newest, older] = [await cluster.leader(), await cluster.followers()]
+  const newest = await cluster.leader()
+  const older = await cluster.followers()
   const [survivor = assert.fail()] = older
   for (const member of older) {
     await member.kill()
@@ -55,7 +56,8 @@ test('a member whose peers were restored from older copies exits with code 7 ins
 
 test('a member at a new peer address serves and suggests `member update`', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 2 })
-  const [other, moved] = [cluster.member(0), cluster.member(1)]
+  const other = cluster.member(0)
+  const moved = cluster.member(1)
   const { peerUrl } = await cluster.newMember()
   await moved.stop()
   const running = await moved.start([`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`])
@@ -87,7 +89,8 @@ test('members that have all moved find each other through --initial-cluster', as
 
 test('a second copy of a running member is named as such and rejected', async () => {
   await using cluster = await startCluster({ members: 2 })
-  const [other, original] = [cluster.member(0), cluster.member(1)]
+  const other = cluster.member(0)
+  const original = cluster.member(1)
   const copy = await cluster.newMember(original.args)
   await original.stop()
   cpSync(original.dataDir, copy.dataDir, { recursive: true })

@@ -94,7 +94,8 @@ test("a scrub repairs a state together with both logs of a region's member, whic
 test("a replica's member without a state stays live and stoppable until a leader can repair it", async () => {
   await using source = await startCluster({ members: 1, args })
   await using replica = await startReplica(source.endpoints, { members: 3, args })
-  const [member, peer] = [replica.member(0), replica.member(1)]
+  const member = replica.member(0)
+  const peer = replica.member(1)
   await member.client.put('before', 'repair')
   await member.kill()
   peer.pause()

@@ -55,7 +55,8 @@ test('a survivor that lacks the last write skips revisions, and keeps its histor
   const directory = testDirectory(t)
   const location = join(directory, 'archive')
   await using cluster = await startCluster()
-  const [survivor, lost] = [cluster.member(0), cluster.member(1)]
+  const survivor = cluster.member(0)
+  const lost = cluster.member(1)
   const at = `--endpoints=${survivor.endpoint}`
   await survivor.client.put('/app/deleted', 'old')
   await survivor.client.call(methods.deleteRange, { key: '/app/deleted' })
@@ -148,7 +149,8 @@ test('a forced standby skips nothing, and goes on copying', { skip: fullFormOnly
 
 test('a plain restore skips revisions', async (t) => {
   const directory = testDirectory(t)
-  const [empty, file] = [join(directory, 'empty.db'), join(directory, 'backup.db')]
+  const empty = join(directory, 'empty.db')
+  const file = join(directory, 'backup.db')
   await using old = await KeelsonProcess.start({ dataDir: join(directory, 'old') })
   await using atOld = connect(old)
   await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', empty)
@@ -158,7 +160,9 @@ test('a plain restore skips revisions', async (t) => {
 
   await t.test('equally on all members, and a member with another skip never votes', async () => {
     await using cluster = await TestCluster.create({})
-    const [a, b, odd] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+    const a = cluster.member(0)
+    const b = cluster.member(1)
+    const odd = cluster.member(2)
     const restore = (member: ClusterMember, ...flags: string[]) =>
       ctl('snapshot', 'restore', file, ...restoreFlags(cluster, member), ...flags)
     const [output] = await Promise.all([
@@ -168,7 +172,8 @@ test('a plain restore skips revisions', async (t) => {
     ])
     assert.match(output, /revision 1000000002,.*any earlier recovery.*Restart the clients.*gRPC resolver/s)
     const isRejection = ({ msg }: { msg: string }): boolean => msg.includes('skipped another number')
-    const [starting, refused] = [a.start(), odd.spawn()]
+    const starting = a.start()
+    const refused = odd.spawn()
     await Promise.all([a.running.waitForLine(isRejection), refused.waitForLine(isRejection)])
     const sinceMs = Date.now()
     await Promise.all([starting, b.start()])
@@ -224,7 +229,8 @@ test('a plain restore skips revisions', async (t) => {
   })
 
   await t.test('and a store that has never held a key still gets its initial password', async () => {
-    const [dataDir, password] = [join(directory, 'unwritten'), join(directory, 'password')]
+    const dataDir = join(directory, 'unwritten')
+    const password = join(directory, 'password')
     await writeFile(password, 'secret')
     await ctl('snapshot', 'restore', empty, `--data-dir=${dataDir}`)
     const args = ['--bcrypt-cost=4', `--initial-root-password-file=${password}`]
@@ -236,7 +242,8 @@ test('a plain restore skips revisions', async (t) => {
   await t.test('except for the target of a feed, and not in a later point of an archive', async () => {
     await using target = await TestCluster.create({ members: 1 })
     const member = target.member(0)
-    const [forFeed, location] = [join(directory, 'feed.db'), join(directory, 'archive')]
+    const forFeed = join(directory, 'feed.db')
+    const location = join(directory, 'archive')
     await replicaCalls(atOld).feed([member.clientUrl])
     await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', forFeed)
     await using archiver = startArchiver(await openArchive(location), [old.endpoint])

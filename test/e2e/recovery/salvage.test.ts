@@ -73,7 +73,8 @@ test("a region's log supplies the entries that the state and the ordinary log la
 test('a member that restarts without a quorum serves only status, members and snapshots, with permissions', async (t) => {
   const file = join(testDirectory(t), 'saved.db')
   await using cluster = await startCluster({ members: 2, args: ['--bcrypt-cost=4'] })
-  const [survivor, lost] = [cluster.member(0), cluster.member(1)]
+  const survivor = cluster.member(0)
+  const lost = cluster.member(1)
   await enableAuth(survivor)
   await lost.kill()
   await survivor.stop()

@@ -91,7 +91,8 @@ export async function reuseLease(client: Client, id: bigint, ttlSeconds: number)
 async function changeUsers([kind, number]: readonly [number, number], _: Client, { usersAt }: Pair): Promise<void> {
   if (usersAt === undefined) return
   const { auth } = usersAt
-  const [user, role] = [`user${number}`, `role${number}`]
+  const user = `user${number}`
+  const role = `role${number}`
   if (kind === 0) return auth.deleteUser(user)
   if (kind === 1) return auth.deleteRole(role)
   if (!(await auth.users()).includes(user)) await auth.addUser(user, kind === 2 ? undefined : 'password')

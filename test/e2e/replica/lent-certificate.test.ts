@@ -147,7 +147,8 @@ test('a demotion is rejected at an open leader, and ends the anonymous streams o
   const directory = testDirectory(t)
   const { files, followFlags } = await issueFiles(directory)
   await using cluster = await TestCluster.create({ members: 2, args: followFlags })
-  const [open, closed] = [cluster.member(0), cluster.member(1)]
+  const open = cluster.member(0)
+  const closed = cluster.member(1)
   open.args = [...open.args, listenEverywhere(open)]
   await cluster.startAll()
   await using target = await TestCluster.create({ members: 1, tls: files, args: [`--trusted-ca-file=${files.ca}`] })

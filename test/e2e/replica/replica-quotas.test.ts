@@ -56,7 +56,8 @@ test('quotas pass from a source to its replica, and on to the target of a feed',
   })
 
   await t.test("no quota at a feed's target blocks a revision, and the target ends with the same quotas", async () => {
-    const [snapshot, dataDir] = [join(directory, 'snapshot'), join(directory, 'target')]
+    const snapshot = join(directory, 'snapshot')
+    const dataDir = join(directory, 'target')
     await client.quotas.set('removed/', { keys: 1 })
     await client.quotas.set('a/', { keys: 1 })
     await save(client, snapshot)

@@ -28,7 +28,9 @@ async function startSource(args: readonly string[] = []) {
   await etcd.start(link.urls)
   const client = connect(etcd.urls)
   return {
-    ...{ etcd, link, client },
+    etcd,
+    link,
+    client,
     /** Replaces the data, and keeps the cluster ID. */
     async replace(snapshot?: string): Promise<void> {
       await etcd.wipe()

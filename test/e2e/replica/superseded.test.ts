@@ -87,7 +87,8 @@ test('every member rejects, also after a restart, and so does another standby', 
 
   const endpoints = `--endpoints=${old.endpoints}`
   assert.match((await runKeelsonctl(['doctor', endpoints])).stdout, /a promoted standby has replaced this cluster/)
-  const [file, dataDir] = [join(testDirectory(t), 'old.db'), join(testDirectory(t), 'data')]
+  const file = join(testDirectory(t), 'old.db')
+  const dataDir = join(testDirectory(t), 'data')
   assert.equal((await runKeelsonctl(['snapshot', 'save', file, endpoints])).stderr, '')
   await runKeelsonctl(['snapshot', 'restore', file, `--data-dir=${dataDir}`])
   await using restored = await KeelsonProcess.start({ dataDir })

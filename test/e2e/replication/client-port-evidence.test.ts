@@ -19,15 +19,24 @@ test('a member with mutual TLS tells a peer whether it serves, but responds for 
   await using cluster = await startCluster({ members: 2, tls: { ca, ...pair, client: pair }, args })
   const port: PortTls = {
     files: {
-      ...{ certFile: pair.cert, keyFile: pair.key, trustedCaFile: ca, clientCertAuth: true },
-      ...{ clientCertFile: '', clientKeyFile: '', crlFile: '', allowedHostnames: [], allowedCns: [] },
-      ...{ autoTls: false, skipClientSanVerification: false },
+      certFile: pair.cert,
+      keyFile: pair.key,
+      trustedCaFile: ca,
+      clientCertAuth: true,
+      clientCertFile: '',
+      clientKeyFile: '',
+      crlFile: '',
+      allowedHostnames: [],
+      allowedCns: [],
+      autoTls: false,
+      skipClientSanVerification: false,
     },
     limits: { minVersion: 'TLSv1.2', maxVersion: undefined, cipherSuites: [], selfSignedValidityYears: 1 },
     selfSigned: { directory: directory.path, hosts: [] },
   }
   const ask = createAskClientPort(await openPortTls(port, { clock: realClock, log: silentLogger }))
-  const [asked, other] = [cluster.member(0), cluster.member(1)]
+  const asked = cluster.member(0)
+  const other = cluster.member(1)
   const clusterId = (await asked.status()).header?.clusterId ?? assert.fail()
   const serves = async (): Promise<boolean> => (await ask(asked.clientUrl, clusterId, asked.id)).serves
 

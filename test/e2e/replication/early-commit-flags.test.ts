@@ -12,7 +12,9 @@ import { transferLeadershipTo } from '../../support/workloads/membership.ts'
 test('early commit', async (t) => {
   await using cluster = await startCluster({ proxied: true })
   cluster.setLatency(5)
-  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const a = cluster.member(0)
+  const b = cluster.member(1)
+  const c = cluster.member(2)
   const ctl = async (...args: string[]): Promise<string> =>
     (await runKeelsonctl([`--endpoints=${cluster.endpoints.join()}`, ...args])).stdout
   const sample = async (name: string) => parseMetricSamples(await scrape(b.endpoint)).get(name)

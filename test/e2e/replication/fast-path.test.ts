@@ -33,7 +33,9 @@ test('the fast path', async (t) => {
   await using cluster = await startCluster({ proxied: true, args: ['--early-commit=false'] })
   // With this latency, fast votes arrive well before append responses.
   cluster.setLatency(10)
-  const [a, b, c] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const a = cluster.member(0)
+  const b = cluster.member(1)
+  const c = cluster.member(2)
   const writes = { sent: 0, acknowledged: 0 }
   const write = async ({ client }: ClusterMember): Promise<true> => {
     writes.sent++

@@ -36,7 +36,9 @@ test('a region of three that was down catches up under writes with one snapshot 
     members: 5,
     args: ['--snapshot-count=50', '--snapshot-catchup-entries=25'],
   })
-  const [east, west, south] = [cluster.member(0), cluster.member(1), cluster.members.slice(2)]
+  const east = cluster.member(0)
+  const west = cluster.member(1)
+  const south = cluster.members.slice(2)
   enableCRaft([[east], [west], south])
   await cluster.startAll()
   await Promise.all(south.map((member) => member.kill()))

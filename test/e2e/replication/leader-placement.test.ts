@@ -50,7 +50,9 @@ async function runDoctor({ endpoints }: TestCluster): Promise<string> {
 
 test('a leader with a slow disk transfers leadership, is named, and is passed over by a leader that stops', async () => {
   await using cluster = await startCluster({ nodeArgs, args: ['--leader-priority-rules=name:m1=2,name:m2=0'] })
-  const [slow, small, ordinary] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const slow = cluster.member(0)
+  const small = cluster.member(1)
+  const ordinary = cluster.member(2)
   await moveLeader(cluster, slow)
   await slowDownDisk(slow)
   await transfers(slow, /slow/)
@@ -96,7 +98,9 @@ test("leadership returns to a preferred member, but not against an operator's ch
   skip: fullFormOnly,
 }, async () => {
   await using cluster = await startCluster({ nodeArgs, args: ['--leader-priority-rules=name:m1=2'] })
-  const [preferred, chosen, other] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const preferred = cluster.member(0)
+  const chosen = cluster.member(1)
+  const other = cluster.member(2)
   await moveLeader(cluster, preferred)
   await preferred.stop()
   await preferred.start()

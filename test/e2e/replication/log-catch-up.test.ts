@@ -143,7 +143,8 @@ test('the log kept for a member that never returns makes room on a small disk', 
   using disks = new DisposableStack()
   for (const disk of mounted) disks.use(disk)
   if (mounted.length < 2) return t.skip('no file system can be mounted here')
-  const [running, stopped] = [cluster.member(0), cluster.member(1)]
+  const running = cluster.member(0)
+  const stopped = cluster.member(1)
   for (const disk of mounted) disk.fill(2048 * MiB)
   await cluster.member(2).stop()
   await cluster.leader()

@@ -57,7 +57,8 @@ test('a member that cannot reach the leader serves leases through its region lea
   skip: fullFormOnly,
 }, async () => {
   await using own = await TestCluster.create({ members: 4, proxied: true })
-  const [east, west] = [own.members.slice(0, 1), own.members.slice(1)]
+  const east = own.members.slice(0, 1)
+  const west = own.members.slice(1)
   enableCRaft([east, west])
   await own.startAll()
   const leader = own.member(0)

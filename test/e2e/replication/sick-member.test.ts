@@ -55,7 +55,8 @@ for (const [name, { role, inject, condition, args = [], hasOldPeers, isShort }] 
         if (hasOldPeers) for (const member of members.slice(1)) member.program = previousProgram()
       },
     })
-    const [sick, healthy] = [cluster.member(0), cluster.member(2)]
+    const sick = cluster.member(0)
+    const healthy = cluster.member(2)
     const leader = role === 'leader' ? sick : cluster.member(1)
     await succeed((await cluster.leader()).endpoint, ['move-leader', leader.idHex])
     await using direct = new Client({ endpoints: [healthy.endpoint], credentials, requestTimeoutMs: 60_000 })

@@ -14,7 +14,9 @@ const cheap = ['--bcrypt-cost=4', '--snapshot-count=20', '--snapshot-catchup-ent
 
 test('a token from one member is valid on all immediately, and a revoked permission is denied on all', async () => {
   await using cluster = await startCluster({ args: cheap })
-  const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)]
+  const first = cluster.member(0)
+  const second = cluster.member(1)
+  const third = cluster.member(2)
   await enableTestAuth(first.endpoint)
   for (const [one, other] of [
     [first, second],

@@ -23,7 +23,8 @@ async function keelsonctl(endpoint: string, args: readonly string[], stdin = '')
     env: minimalEnv,
   })
   writeStdin(child.stdin, stdin)
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   child.stdout.on('data', (text) => {
     stdout += String(text)
   })

@@ -245,7 +245,8 @@ test('streams on every interface end with their access, and clients that still h
       const client = new Etcd3({ hosts: endpoint, auth: { username: annLogin.user, password: annLogin.password } })
       t.after(() => client.close())
       const transcript = new Transcript()
-      const [lost, kept] = [await client.watch().key('other').create(), await client.watch().key(key).create()]
+      const lost = await client.watch().key('other').create()
+      const kept = await client.watch().key(key).create()
       lost.on('error', ({ message }) => (transcript.text += message))
       kept.on('put', ({ value }) => (transcript.text += value))
       await root.auth.revokePermission('r', 'other')

@@ -115,7 +115,8 @@ test('doctor warns of a CA that clients and peers share, unless the peer port ac
   const authority = new TestCa('company')
   const ca = await replaceFile(join(path, 'ca.pem'), authority.cert)
   const names: IssueOptions = { cn: 'member', hosts: [host] }
-  const [member, shop] = [authority.issue(names), authority.issue(names)]
+  const member = authority.issue(names)
+  const shop = authority.issue(names)
   await writePair(path, 'member', member)
   const files = (prefix: string) => [
     `--${prefix}cert-file=${join(path, 'member.pem')}`,
@@ -162,7 +163,8 @@ test('while peer TLS is switched off, a pod without the secret gets a restart pe
   const pair = authority.issue({ cn: 'member', hosts: [host] })
   await writePair(path, 'member', pair)
   const [port] = await freePorts(1)
-  const [plain, secure] = [`http://${host}:${port}`, `https://${host}:${port}`]
+  const plain = `http://${host}:${port}`
+  const secure = `https://${host}:${port}`
   await using _pod = KeelsonProcess.spawn({
     dataDir: join(path, 'data'),
     args: [
@@ -182,7 +184,8 @@ test('while peer TLS is switched off, a pod without the secret gets a restart pe
   t.after(() => client.close())
   const caller = (secret?: Buffer) =>
     new LifecycleClient({ client, signing: { secret, wallMs: Date.now }, timeoutMs: 10_000 })
-  const [controller, oldPod] = [caller(Buffer.from('a secret of the whole cluster')), caller()]
+  const controller = caller(Buffer.from('a secret of the whole cluster'))
+  const oldPod = caller()
   const { volumeId } = await eventually('the pod responds', () => controller.status(plain))
   await controller.permit(plain, volumeId, 'token')
   const { leader } = await eventually('the pod leads', () => controller.members(plain))

@@ -189,7 +189,8 @@ test('a follower that lags judges each method and route by the latest change of 
       prepared.member(2).args = [...prepared.member(2).args, '--election-timeout=50000', '--leader-priority=0']
     },
   })
-  const [leader, follower] = [await cluster.leader(), cluster.member(2)]
+  const leader = await cluster.leader()
+  const follower = cluster.member(2)
   await enableTestAuth(leader.endpoint)
   await using root = new Client({ endpoints: [leader.endpoint], credentials: rootLogin })
   const metadata = { token: await fetchAuthToken(leader.client, rootLogin.user, rootLogin.password) }

@@ -190,11 +190,9 @@ test('new connections use changed files, existing connections survive, and inval
 test('allowed common names and revoked certificates are enforced, and the CRL is reloaded when it changes', async () => {
   await using at = await createTlsFixture()
   const { authority, path } = at
-  const [good, other, revoked] = [
-    authority.issue({ cn: 'good' }),
-    authority.issue({ cn: 'other' }),
-    authority.issue({ cn: 'good' }),
-  ]
+  const good = authority.issue({ cn: 'good' })
+  const other = authority.issue({ cn: 'other' })
+  const revoked = authority.issue({ cn: 'good' })
   const list = await replaceFile(join(path, 'crl.der'), authority.revoke([revoked.serial]))
   const rules = ['--client-cert-allowed-cn=someone,good', `--client-crl-file=${list}`]
   await using server = await start(at, serverArgs(at, '--client-cert-auth', `--trusted-ca-file=${at.ca}`, ...rules))

@@ -81,7 +81,9 @@ async function assertFull({ client }: ClusterMember): Promise<true> {
   return true
 }
 
-const [release3, release5, release6] = [useRelease('0.3.0'), useRelease('0.5.0'), useRelease('0.6.0')]
+const release3 = useRelease('0.3.0')
+const release5 = useRelease('0.5.0')
+const release6 = useRelease('0.6.0')
 
 test('a cluster of 0.3 loses nothing if two members first start on this build without their volumes', {
   skip: release3.skip,
@@ -104,7 +106,8 @@ test('a cluster of 0.3 loses nothing if two members first start on this build wi
 test('a log that 0.3 wrote with the fast path keeps its slots, and is continued', { skip: release3.skip }, async () => {
   const walUrl = new URL('../storage/wal/wal.js', pathToFileURL(release3.program ?? ''))
   const old: { Wal: typeof Wal } = await import(walUrl.href)
-  const [files, directory] = [new SimulatedDisk(1).start(), '/wal']
+  const files = new SimulatedDisk(1).start()
+  const directory = '/wal'
   const options = { files, directory, clock: new SimulatedClock(), segmentBytes: 1, preparedBytes: 0, fastPath: true }
   const data = Buffer.from('data')
   const entries = [1, 2, 3, 4].map((index) => ({ term: 1, index, type: 'normal' as const, data }))

@@ -58,7 +58,8 @@ test(`release ${version} serves the calls that the table lists for it, and its r
       prepared.member(0).program = program
     },
   })
-  const [earlier, current] = [cluster.member(0), cluster.member(1)]
+  const earlier = cluster.member(0)
+  const current = cluster.member(1)
   const leader = await cluster.leader()
   if (leader !== earlier) await leader.client.call(methods.moveLeader, { targetId: earlier.id })
   const { header } = await current.client.put('a', '1')

@@ -56,7 +56,8 @@ test('directories stay bound through an upgrade of all members at once, a restor
 
   await upgradeAll()
   await assertBound()
-  const [snapshot, firstId] = [`${a.dataDir}.db`, await readId(a)]
+  const snapshot = `${a.dataDir}.db`
+  const firstId = await readId(a)
   await oldCtl(`--endpoints=${a.endpoint}`, 'snapshot', 'save', snapshot)
   const saved = writes
   await cluster.assertConsistent()

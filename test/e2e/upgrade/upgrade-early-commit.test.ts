@@ -47,7 +47,8 @@ for (const [members, args, skip] of [
     })
     // A read can then overtake the acknowledgement of an earlier write.
     cluster.setLatency(5)
-    const [oldLeader, newLeader] = [cluster.member(0), cluster.member(oldCount)]
+    const oldLeader = cluster.member(0)
+    const newLeader = cluster.member(oldCount)
 
     await transferLeadershipTo(cluster, oldLeader)
     await writeAndReadEverywhere(cluster.members)

@@ -24,7 +24,8 @@ test(`leases are renewed and denied at each member, whether release ${version} l
   for (const user of ['root', 'ann']) await root.auth.addUser(user, 'pw')
   await root.auth.grantRole('root', 'root')
   await root.auth.enable()
-  const [empty, foreign] = [await root.leases.grant(600), await root.leases.grant(600)]
+  const empty = await root.leases.grant(600)
+  const foreign = await root.leases.grant(600)
   await root.kv.put('k', 'v', { leaseId: foreign.id })
   for (const leader of cluster.members) {
     await using admin = new Client({ endpoints: [current.endpoint], credentials })

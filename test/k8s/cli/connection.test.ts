@@ -44,7 +44,10 @@ type Route = 'kubectl' | 'no kubectl' | 'http' | 'https' | 'socks5'
 async function setUp(t: TestContext, route: Route = 'kubectl') {
   const home = testDirectory(t)
   const api = await FakeApiServer.start(t, Number(member?.endpoint.split(':')[1]))
-  const [bin, tmp, kubeconfig, ca] = [join(home, 'bin'), join(home, 't'), join(home, 'config'), join(home, 'ca.crt')]
+  const bin = join(home, 'bin')
+  const tmp = join(home, 't')
+  const kubeconfig = join(home, 'config')
+  const ca = join(home, 'ca.crt')
   for (const directory of [bin, tmp]) mkdirSync(directory)
   if (route !== 'no kubectl') symlinkSync(kubectl, join(bin, 'kubectl'))
   writeFileSync(ca, clusterCaPem)
@@ -80,7 +83,14 @@ async function setUp(t: TestContext, route: Route = 'kubectl') {
   configure()
   const [node, program] = plugin
   return {
-    ...{ api, env, home, tmp, kubeconfig, server, configure, logInWith },
+    api,
+    env,
+    home,
+    tmp,
+    kubeconfig,
+    server,
+    configure,
+    logInWith,
     countLogins: () => readFileSync(join(home, 'logins'), 'utf8').length,
     run: (...words: string[]) => runCommand(node, [program, ...words], { env }),
     output: (...words: string[]) => commandOutput(node, [program, ...words], { env }),

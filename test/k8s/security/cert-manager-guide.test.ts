@@ -121,7 +121,8 @@ for (const mode of ['auto', 'certManager'])
 test('the CAs outlast an uninstallation, a change of their keeper and its rollback', { skip }, async () => {
   const values = 'replicaCount=1,tls.certManager.duration=24h'
   await install('certManager', values)
-  const [shop, cas] = [await issueForShop(), await readCas()]
+  const shop = await issueForShop()
+  const cas = await readCas()
   await shell(
     'helm uninstall keelson --wait --cascade=foreground && kubectl wait --for=delete secret/keelson-client-tls',
   )

@@ -30,7 +30,9 @@ export function start(disk: Disk, entry: number, timeMs: number): Disk {
     appliedIndex: disk.log.length,
     nonce: `a${entry}`,
     timeMs,
-    ...{ memberId: '', compactToFit: '', quotaBytes: 0 },
+    memberId: '',
+    compactToFit: '',
+    quotaBytes: 0,
   }
   return { ...disk, log, record: mergeOrigin(disk.record, announcement, log.length, identify(disk).clusterId) }
 }
@@ -66,8 +68,15 @@ export function identify({ memberId, record, revision, log }: Disk): Writer & { 
 export function takeSnapshot(disk: Disk, name: string, timeMs: number): Snapshot {
   const { clusterId: _, ...standing } = identify(disk)
   return {
-    ...{ ...standing, name, disk, fromMs: timeMs, toMs: timeMs, isCold: false },
-    ...{ memberIds: [hexId(disk.memberId)], compactRevision: disk.compactRevision, hashMask: ~0 },
+    ...standing,
+    name,
+    disk,
+    fromMs: timeMs,
+    toMs: timeMs,
+    isCold: false,
+    memberIds: [hexId(disk.memberId)],
+    compactRevision: disk.compactRevision,
+    hashMask: ~0,
     async *changes() {
       yield disk.rows
     },

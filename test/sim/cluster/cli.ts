@@ -24,7 +24,8 @@ const progressMs = 60_000
 type Options = ReturnType<typeof parseOptions>
 
 function parseOptions(args: string[]) {
-  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
+  const text = { type: 'string' } as const
+  const flag = { type: 'boolean' } as const
   const texts = { seed: text, only: text, from: text, seconds: text, jobs: text, mutant: text }
   const flags = { whole: flag, mutants: flag, trace: flag, shrink: flag, 'keep-going': flag, 'fast-path': flag }
   const { values } = parseArgs({ args, options: { ...texts, ...flags } })

@@ -95,7 +95,8 @@ test('no role moves while a region is down for everyone', () => {
 
 test('a region that is cut off rotates its leader with a backoff, and rejoins without a global election', () => {
   const { world, leader, regionLeader } = settled(threeByThree)
-  const [firstTerm, globalTerm] = [localTerm(regionLeader), leader.tiers?.term]
+  const firstTerm = localTerm(regionLeader)
+  const globalTerm = leader.tiers?.term
   new LastingFaults(world).cutWideArea(regionWith(world, regionLeader))
   world.run(16 * world.settings.globalElectionTicks * tickMs)
   assert.equal(localTerm(regionLeader) - firstTerm, 3, 'after 2, 4 and 8 more timeouts')

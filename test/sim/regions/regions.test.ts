@@ -15,7 +15,8 @@ import { betweenRegionsMs, shapes, type World } from './world.ts'
 
 /** Returns the milliseconds until the member has applied its own write. */
 function timeWrite(world: World, member: SimMember): number {
-  const [beganMs, command] = [world.nowMs, member.write()]
+  const beganMs = world.nowMs
+  const command = member.write()
   world.runUntil('the write is applied', () => world.model.commands[member.applied] === command, 1)
   return world.nowMs - beganMs
 }

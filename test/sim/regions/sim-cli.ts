@@ -15,7 +15,8 @@ function parseOptions(args: string[]): { from: number; seeds: number; trace: boo
       trace: { type: 'boolean' },
     },
   })
-  const [from, seeds] = [Number(values.from), Number(values.seeds)]
+  const from = Number(values.from)
+  const seeds = Number(values.seeds)
   if (!(Number.isSafeInteger(from) && Number.isSafeInteger(seeds) && from >= 0 && seeds > 0)) {
     throw new Error(`--from and --seeds take whole numbers, not ${values.from} and ${values.seeds}`)
   }

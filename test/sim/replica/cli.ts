@@ -26,7 +26,8 @@ npm run sim -- replica --mutants                                       a failing
 type Options = ReturnType<typeof parseOptions>
 
 function parseOptions(args: string[]) {
-  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
+  const text = { type: 'string' } as const
+  const flag = { type: 'boolean' } as const
   const texts = { seed: text, from: text, seconds: text, scenario: text, faults: text, mutant: text }
   const { values } = parseArgs({ args, options: { ...texts, sweep: flag, mutants: flag, trace: flag } })
   const { seed, scenario, faults, mutant } = values

@@ -109,7 +109,8 @@ test('a member that an earlier release migrated as a learner, with no voters, co
 
 test('an etcd database without its WAL fails startup with an explanation instead of starting a new cluster', async () => {
   const left = await leftBy(etcdFilesOf)
-  const [database, log] = [left.get(databasePath) ?? Buffer.alloc(0), left.get(logPath) ?? Buffer.alloc(0)]
+  const database = left.get(databasePath) ?? Buffer.alloc(0)
+  const log = left.get(logPath) ?? Buffer.alloc(0)
   const rows: readonly { left: readonly (readonly [string, Buffer])[]; walDir?: string; says: RegExp }[] = [
     { left: [[databasePath, database]], says: /snap\/db is an etcd database, but its log is missing/ },
     { left: [...left], walDir: '/elsewhere', says: /It is in \/data\/member\/wal: start without --wal-dir/ },

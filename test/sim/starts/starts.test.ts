@@ -82,7 +82,8 @@ test('an interrupted first start starts over with the current flags', async (t) 
 test('a first start from a backup, retried with a newer one, has the rows of exactly one of them', {
   skip: fullFormOnly,
 }, async (t) => {
-  const [older, newer] = [await backupOf('a', 'b', 'gone'), await backupOf('a', 'b2', 'c', 'd')]
+  const older = await backupOf('a', 'b', 'gone')
+  const newer = await backupOf('a', 'b2', 'c', 'd')
   await atEveryCrashPoint(t, {
     cut: (files) => openMemberOnDisk(files, { backup: older }),
     after: async (disk) => {
@@ -316,7 +317,8 @@ test('--force-new-cluster compacts nothing if the history does not fit the disk,
 test('an interrupted restore with a separate WAL directory starts over, and no member starts on a partial one', {
   skip: fullFormOnly,
 }, async (t) => {
-  const [older, newer] = [await backupOf('a', 'b', 'gone'), await backupOf('a', 'c')]
+  const older = await backupOf('a', 'b', 'gone')
+  const newer = await backupOf('a', 'c')
   const restore = (files: Files, openState: () => Promise<BackupState>) =>
     restoreBackup({
       files,

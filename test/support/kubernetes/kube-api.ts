@@ -41,7 +41,8 @@ export class KubeApi implements Disposable {
    */
   constructor(kubeconfig: string, connections: number) {
     const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'))
-    const [{ cluster }, { user }] = [clusters[0], users[0]]
+    const { cluster } = clusters[0]
+    const { user } = users[0]
     this.#server = new URL(cluster.server)
     const decoded = (data: string) => Buffer.from(data, 'base64')
     this.#agent = new Agent({

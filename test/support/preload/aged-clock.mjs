@@ -5,7 +5,8 @@
 const uptimeMs = Number(process.env.KEELSON_TEST_UPTIME_MS ?? 0)
 const pastMs = Number(process.env.KEELSON_TEST_PAST_MS ?? 0)
 
-const [now, uptime] = [performance.now.bind(performance), process.uptime]
+const now = performance.now.bind(performance)
+const uptime = process.uptime
 performance.now = () => now() + uptimeMs
 process.uptime = () => uptime() + uptimeMs / 1000
 Object.defineProperty(performance, 'timeOrigin', { value: performance.timeOrigin - uptimeMs - pastMs })

@@ -44,7 +44,8 @@ test('simulated clock: the wall clock advances with it, and can jump independent
 })
 
 test('seeded entropy: the same seed gives the same numbers, and below is uniform within its bound', () => {
-  const [a, b] = [new SeededEntropy(9), new SeededEntropy(9)]
+  const a = new SeededEntropy(9)
+  const b = new SeededEntropy(9)
   const counts = new Map<number, number>()
   for (let i = 0; i < 3_000; i++) {
     const drawn = a.below(3)

@@ -205,7 +205,8 @@ export class World {
 
   /** Runs the pod's plans until it waits or crashes, or its member runs. Returns true in the last case. */
   #runPod(slot: number, outcome?: Outcome): boolean {
-    const [pod, volume] = [this.pods.get(slot), this.volumes.get(slot)]
+    const pod = this.pods.get(slot)
+    const volume = this.volumes.get(slot)
     assert.ok(pod !== undefined && volume !== undefined)
     const state = volume.run(pod.replacedIds, outcome)
     assert.ok(

@@ -50,7 +50,8 @@ export async function etcdFilesOf(
  * Its database still lists it as a learner, and the other as a member.
  */
 export async function promotedFilesOf(host: Host): Promise<ReadonlyMap<string, Buffer>> {
-  const [own, other] = [host.memberId, 0xabcn]
+  const own = host.memberId
+  const other = 0xabcn
   const confState = { voters: [other], learners: [own] }
   const log = walOf([
     [1, WalMetadata.encode({ nodeId: own, clusterId: host.clusterId })],

@@ -169,7 +169,8 @@ export class CheckedLoad implements AsyncDisposable {
   }
 
   async #replayHistory(endpoint: string, client: TestClient): Promise<void> {
-    const [startRevision, endRevision] = [this.#compactedRevision + 1, this.#revision]
+    const startRevision = this.#compactedRevision + 1
+    const endRevision = this.#revision
     const stream = client.stream(methods.watch)
     const reader = new StreamReader<WatchResponse>(stream)
     stream.write({ requestUnion: { case: 'createRequest', value: { ...range, startRevision } } })

@@ -137,7 +137,8 @@ const script = fc.array(
 function played(steps: typeof script extends fc.Arbitrary<infer T> ? T : never): Row[] {
   let value: Value
   return steps.map(({ kind, value: to, from, before, after, told }, i): Row => {
-    const [callMs, returnMs] = [i * 10 - before, i * 10 + after]
+    const callMs = i * 10 - before
+    const returnMs = i * 10 + after
     if (kind === 'get') return get(callMs, returnMs, value)
     const found = value
     if (kind === 'put' || value === from) value = to

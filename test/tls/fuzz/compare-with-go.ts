@@ -31,7 +31,8 @@ export interface Comparison {
 export function compareWithGo(verifyInGo: GoVerifier, seed: number): Comparison {
   const seeds = new SeededEntropy(seed)
   const cases = Array.from({ length: casesPerSeed }, () => drawChain(new SeededEntropy(seeds.below(2 ** 32))))
-  const [ours, theirs] = [verifyAll(cases, seed), verifyInGo(cases)]
+  const ours = verifyAll(cases, seed)
+  const theirs = verifyInGo(cases)
   const verdicts = cases.map((input, i) => ({ input, own: ours[i] ?? '', go: theirs[i] ?? '' }))
   const where = (weAccept: boolean, goAccepts: boolean) =>
     verdicts.filter(({ own, go }) => (own === '') === weAccept && (go === '') === goAccepts)

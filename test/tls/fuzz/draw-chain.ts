@@ -59,7 +59,8 @@ export function drawChain(random: SeededEntropy): ChainCase {
   const trusted = [path.at(random.chance(0.9) ? -1 : random.below(length)) as Issued]
   // A second certificate for one CA opens another path, or a loop.
   if (random.chance(0.15)) {
-    const [{ name, keys }, issuer] = [pick(random, path), pick(random, path)]
+    const { name, keys } = pick(random, path)
+    const issuer = pick(random, path)
     pick(random, [presented, trusted]).push(
       issue(issuer, { ...drawTemplate(random, issuer, false, theme), name, keys }),
     )

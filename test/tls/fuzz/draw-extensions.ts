@@ -88,7 +88,8 @@ export function drawExtensions(random: SeededEntropy, isLeaf: boolean, theme: Th
   const subtreeList = (tag: number): Buffer[] =>
     optional(der(tag, ...some(pick(random, subtrees)).map((name) => sequence(name))))
   const mapping = (): Buffer => sequence(oid(pick(random, policyIds)), oid(pick(random, policyIds)))
-  const [nameChance, policyChance] = [theme === 'names' ? 0.6 : 0.08, theme === 'policies' ? 0.45 : 0.05]
+  const nameChance = theme === 'names' ? 0.6 : 0.08
+  const policyChance = theme === 'policies' ? 0.45 : 0.05
   const candidates: readonly (readonly [chance: number, draw: () => Extension])[] = [
     [
       isLeaf ? 0.2 : 0.97,

@@ -64,8 +64,14 @@ class Release {
       return LifecycleAccessResponse.create({ enabled: auth.enabled, users, roles, isReplica: this.isReplica })
     }
     this.keeper = new AccessKeeper({
-      ...{ kube, clock, entropy, logger: silentLogger, certificateMs: 90 * dayMs, onChange: () => undefined },
-      ...{ namespace: 'db', statefulSet: 'k' },
+      kube,
+      clock,
+      entropy,
+      logger: silentLogger,
+      certificateMs: 90 * dayMs,
+      onChange: () => undefined,
+      namespace: 'db',
+      statefulSet: 'k',
       isLeading: () => this.isLeading,
       members: { read, change: async (_url, command) => this.cluster.apply(command) },
       openPasswords: () => ({
@@ -168,7 +174,8 @@ test('a missing, deleted or unusable Secret and an invalid declaration change no
   release.setSecret('own', { password: 'mine' })
   release.declare({ shop, own: shop }, ['own'])
   await release.install()
-  const [commands, password] = [release.cluster.log.length, release.file('k-shop')]
+  const commands = release.cluster.log.length
+  const password = release.file('k-shop')
   release.secrets.delete('k-shop')
   release.secrets.delete('own')
   assert.equal(await release.pass(), 'False NotApplied user own: the Secret own does not exist')
@@ -264,7 +271,8 @@ test("a restore leads back to the declaration, but a promoted replica keeps its 
   const source = new Release()
   source.declare({ shop, gone: shop })
   await source.install()
-  const [restored, standby] = [new Release(), new Release()]
+  const restored = new Release()
+  const standby = new Release()
   standby.cluster = source.cluster
   standby.setSecret('root', { password: source.file('k-root') ?? '' })
   standby.declare({}, ['root'])
@@ -435,7 +443,8 @@ test('a declaration in ConfigMaps is applied only if they match the annotation',
   release.annotations['keelson/access'] = JSON.stringify({ parts: { configMaps: ['a', 'b'], sha256: hashOf(text) } })
   await release.pass()
   assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop'])
-  const [bytes, cut] = [Buffer.from(text), text.indexOf('ü') + 1]
+  const bytes = Buffer.from(text)
+  const cut = text.indexOf('ü') + 1
   release.configMaps.set('a', bytes.subarray(0, cut)).set('b', bytes.subarray(cut))
   await release.pass()
   assert.deepEqual(release.cluster.auth.userNames(), ['root', 'shop', 'ü'])

@@ -160,7 +160,8 @@ export class AccessKeeper {
   }
 
   async #loadRelease(set: KubeSet): Promise<ReleaseAccess | undefined> {
-    const [annotation, version] = [set.annotations[metadataKeys.access], readVersion(set)]
+    const annotation = set.annotations[metadataKeys.access]
+    const version = readVersion(set)
     // The chart of a replica, or of an earlier release, has no annotation.
     if (annotation === undefined) return undefined
     if (this.#loaded?.version !== version) {

@@ -102,7 +102,8 @@ export class Logins {
     }
     const generated = new Set(record.generated)
     for (const name of users) {
-      const [secret, user] = [secrets.get(name), declaration.users.get(name)]
+      const secret = secrets.get(name)
+      const user = declaration.users.get(name)
       if (secret === undefined || user === undefined) continue
       const owner = {
         name,

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { findMissingProtection } from './claim-protection.ts'
 
-const [sync, compare] = ['argocd.argoproj.io/sync-options', 'argocd.argoproj.io/compare-options']
+const sync = 'argocd.argoproj.io/sync-options'
+const compare = 'argocd.argoproj.io/compare-options'
 
 test("a claim gets Argo CD's options once, and keeps those that the user has set", () => {
   const added = findMissingProtection({}) ?? {}

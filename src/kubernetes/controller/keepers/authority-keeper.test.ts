@@ -58,7 +58,8 @@ test('the controller creates its CA, and renews it so that old and new certifica
   assert.deepEqual(await world.check('controller', 6 * yearMs), { ca: first, problem: '' })
   const { ca: second = assert.fail(), problem } = await world.check('controller', yearMs)
   assert.equal(problem, '')
-  const [before, after] = [new X509Certificate(first.cert), new X509Certificate(second.cert)]
+  const before = new X509Certificate(first.cert)
+  const after = new X509Certificate(second.cert)
   assert.ok(Date.parse(after.validTo) > Date.parse(before.validTo) + 6 * yearMs)
   for (const { cert } of [early, await world.issue('shop', second)]) {
     const leaf = new X509Certificate(cert)

@@ -87,7 +87,8 @@ export class AuthorityKeeper {
   async #reconcileSide(side: CertificateSide, isKeeper: boolean): Promise<string[]> {
     const { kube, clock, statefulSet } = this.#options
     const names = secretNames(statefulSet, side)
-    const [secret, members] = [await kube.readSecret(names.authority), await kube.readSecret(names.pair)]
+    const secret = await kube.readSecret(names.authority)
+    const members = await kube.readSecret(names.pair)
     const authority = readKeyPair(secret)
     const plan = planAuthority(authority, members?.data['ca.crt'] ?? '', clock.wallMs())
     if (!isKeeper && authority !== undefined) this.#inherited.set(side, authority)

@@ -100,7 +100,8 @@ export class CertificateKeeper {
     const { kube, clock, statefulSet } = this.#options
     const names = secretNames(statefulSet, side)
     for (;;) {
-      const [authority, pair] = [await kube.readSecret(names.authority), await kube.readSecret(names.pair)]
+      const authority = await kube.readSecret(names.authority)
+      const pair = await kube.readSecret(names.pair)
       const stored = readStoredCertificates(authority, pair)
       const { toIssue, trusted } = this.#planRenewal(stored, side, hosts)
       if (toIssue === 'authority') {

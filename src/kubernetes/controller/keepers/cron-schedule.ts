@@ -28,7 +28,8 @@ export function findLongestIntervalMs(schedule: string): number | undefined {
   const [minute = '', hour = '', date = '', month = '', weekday = ''] = (macros[text] ?? text).split(/\s+/)
   const timesMs = expand(hour, 0, 23).flatMap((h) => expand(minute, 0, 59).map((m) => (60 * h + m) * minuteMs))
   const daysMs = listDaysMs(date, month, weekday)
-  const [firstMs, lastMs] = [timesMs[0], timesMs.at(-1)]
+  const firstMs = timesMs[0]
+  const lastMs = timesMs.at(-1)
   if (firstMs === undefined || lastMs === undefined || daysMs.length < 2) return undefined
   return Math.max(findLongestGap(timesMs), findLongestGap(daysMs) - (lastMs - firstMs))
 }
@@ -41,7 +42,8 @@ function listDaysMs(date: string, month: string, weekday: string): number[] {
   const needsBoth = [date, weekday].some((field) => /(^|,)[*?](\/1)?(,|$)/.test(field))
   return Array.from({ length: cycleDays }, (_, day) => day * dayMs).filter((ms) => {
     const day = new Date(ms)
-    const [isDate, isWeekday] = [dates.includes(day.getUTCDate()), weekdays.includes(day.getUTCDay())]
+    const isDate = dates.includes(day.getUTCDate())
+    const isWeekday = weekdays.includes(day.getUTCDay())
     return months.includes(day.getUTCMonth() + 1) && (needsBoth ? isDate && isWeekday : isDate || isWeekday)
   })
 }

@@ -36,7 +36,8 @@ function setUp({ stored = undefined as string | undefined, phase = 'Pending' } =
 
 test('two controllers that race to create the secret agree on one value', async () => {
   const { cluster, keeper } = setUp()
-  const [first, second] = [keeper(1), keeper(2)]
+  const first = keeper(1)
+  const second = keeper(2)
   await Promise.all([first.reconcile(), second.reconcile()])
   await second.reconcile()
   assert.match(cluster.stored ?? '', /^[0-9a-f]{64}$/)

@@ -102,7 +102,8 @@ export function findAuthorityChange(
 }
 
 export function isRenewalDue({ validFrom, validTo }: X509Certificate, nowMs: number, share = renewalShare): boolean {
-  const [from, to] = [Date.parse(validFrom), Date.parse(validTo)]
+  const from = Date.parse(validFrom)
+  const to = Date.parse(validTo)
   return nowMs >= from + (to - from) * share
 }
 

@@ -83,7 +83,8 @@ test('no RestoreNotApplied follows a restore in place, or a restore whose restor
 test('a volume gets the permit only once the record names it, and the previous volume is then listed', () => {
   const stepFrom = (volumeId: string) =>
     plan({ ...draw({ slots: 'www', replicas: 3, status, record: { ...record, volumeId } }), replacedIds: ['c1'] }).step
-  const [moved, permit] = [stepFrom('lost'), stepFrom('volume-0')]
+  const moved = stepFrom('lost')
+  const permit = stepFrom('volume-0')
   assert.ok(moved?.kind === 'restore' && permit?.kind === 'permit')
   assert.deepEqual([moved.record.volumeId, moved.replacedIds], ['volume-0', ['c1', 'lost']])
   assert.equal(permit.restore?.minRevision, request.minRevision)

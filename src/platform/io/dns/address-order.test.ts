@@ -5,7 +5,9 @@ import { test } from 'node:test'
 import { addressAttemptMs, orderAddresses, trackAddressTimeouts } from './address-order.ts'
 
 test('the address that timed out most recently is dialed last', () => {
-  const [first, second, third] = ['192.0.2.1', '2001:db8::1', '192.0.2.2']
+  const first = '192.0.2.1'
+  const second = '2001:db8::1'
+  const third = '192.0.2.2'
   const socket = new Socket()
   trackAddressTimeouts(socket)
   assert.deepEqual(orderAddresses([first, second, third]), [first, second, third])

@@ -187,7 +187,8 @@ test('a closed stream is no longer tracked', () => {
 
 test('stop closes long-lived streams, lets a snapshot finish, and rejects new calls', () => {
   const { admission } = gate()
-  const [endless, finite] = [new FakeStream(), new FakeStream()]
+  const endless = new FakeStream()
+  const finite = new FakeStream()
   void admission.stream(watch, endless)
   void admission.stream(snapshot, finite)
   admission.stop()

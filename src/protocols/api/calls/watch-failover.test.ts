@@ -83,7 +83,8 @@ test('only the watch of a Go client ends, once the outage has lasted and a peer 
 
 test('the last progress notification skips no event that is unsent, and does not precede the start of a watch', async () => {
   const { watch, put, setOutage } = await setUp()
-  const [slow, future] = [watch(go, withProgress), watch(go, { ...withProgress, startRevision: 100 })]
+  const slow = watch(go, withProgress)
+  const future = watch(go, { ...withProgress, startRevision: 100 })
   slow.roomFor = 2
   put('k', 'other', 'other', 'k', 'other')
   setOutage(stalled)
@@ -169,7 +170,8 @@ test('a watch with progress notifications moves unless the peers have compacted 
 
 test('a requested progress notification advances the revision at which a plain watch resumes', async () => {
   const { watch, put, reportPeers, setOutage } = await setUp()
-  const [asked, quiet] = [watch(go), watch(go)]
+  const asked = watch(go)
+  const quiet = watch(go)
   put('x', 'x')
   asked.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
   reportPeers(3)
@@ -214,7 +216,8 @@ test('without a leader, a watch that cannot move gets the error that it has aske
 
 test('without a leader, a watch that is about to move is spared the error that would end it for good', async () => {
   const { timers, watch, setOutage } = await setUp()
-  const [moving, other] = [watch({ ...go, ...withLeader }), watch(withLeader)]
+  const moving = watch({ ...go, ...withLeader })
+  const other = watch(withLeader)
   setOutage({ reason: 'CutOff', hasServingPeer: true, stage: 'brief' }, false)
   timers.pass(4_000)
   assert.deepEqual([moving.ended, other.failure?.message], [false, errorTable.NoLeader.text])
@@ -225,11 +228,9 @@ test('without a leader, a watch that is about to move is spared the error that w
 
 test('a prolonged stall ends a watch that requires a leader, but only a partition ends renewals', async () => {
   const { admission, timers, watch, setOutage } = await setUp()
-  const [renewals, otherRenewals, observer] = [
-    new FakeStream({ ...go, ...withLeader }),
-    new FakeStream(),
-    new FakeStream(go),
-  ]
+  const renewals = new FakeStream({ ...go, ...withLeader })
+  const otherRenewals = new FakeStream()
+  const observer = new FakeStream(go)
   for (const stream of [renewals, otherRenewals])
     assert.equal(admission.stream(LeaseService.methods.leaseKeepAlive, stream), undefined)
   assert.equal(admission.stream(ElectionService.methods.observe, observer), undefined)

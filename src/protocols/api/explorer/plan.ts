@@ -200,7 +200,8 @@ function findExcerptOffset(before: Buffer, after: Buffer): number {
 }
 
 function beforeAndAfter(now: Content | undefined, wanted: Content | undefined): Omit<KeyChangeInit, 'key'> {
-  const [before, after] = [now?.value ?? emptyValue, wanted?.value ?? emptyValue]
+  const before = now?.value ?? emptyValue
+  const after = wanted?.value ?? emptyValue
   const offset = before.equals(after) ? 0 : findExcerptOffset(before, after)
   return {
     before: excerpt(before.subarray(offset)),

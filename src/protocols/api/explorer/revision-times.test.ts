@@ -45,7 +45,8 @@ test('after 30 busy days, each revision lies within its stated error, which is a
     times.record(revision)
   }
   for (let back = 0; back < last - 1; back = Math.ceil(1.1 * back) + 1) {
-    const [revision, createdMs] = [last - back, (last - back) * 5000 - 2500]
+    const revision = last - back
+    const createdMs = (last - back) * 5000 - 2500
     const { timeMs, timeErrorMs } = times.timeOf(revision)
     assert.ok(createdMs <= timeMs && createdMs >= timeMs - timeErrorMs, `revision ${revision}`)
     assert.ok(timeErrorMs <= Math.max(5000, (nowMs - createdMs) / 500), `${timeErrorMs} ms at revision ${revision}`)

@@ -65,7 +65,8 @@ export class RevisionTimes {
   /** The time is unknown if the revision already existed at the first sample. */
   timeOf(revision: number): RevisionTime {
     if (revision <= (this.#samples[0]?.revision ?? revision)) return unknownTime
-    let [low, high] = [0, this.#samples.length]
+    let low = 0
+    let high = this.#samples.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if ((this.#samples[middle]?.revision ?? revision) < revision) low = middle + 1
@@ -102,7 +103,8 @@ export class RevisionTimes {
   sampleSecondsAgo(seconds: number): Omit<RevisionSample, 'errorMs'> | undefined {
     const atMs = this.#wallMs() - seconds * 1000
     const at = this.#samples.findLastIndex((each) => each.atMs <= atMs)
-    const [sample, next] = [this.#samples[at], this.#samples[at + 1]]
+    const sample = this.#samples[at]
+    const next = this.#samples[at + 1]
     if (sample === undefined) return next && { revision: next.revision, atMs: next.atMs }
     return { revision: sample.revision, atMs: Math.min(atMs, next === undefined ? atMs : earliestMs(next)) }
   }

@@ -42,9 +42,12 @@ test('a read holds one reservation at a time, and enlarges it only while memory 
 
 test('a read that waits for memory continues when it is freed, or fails when its call is canceled', async () => {
   const { loop, memory, onCancel, open, usedMiB } = scene()
-  const [holder, canceled, patient] = [open(), open(), open()]
+  const holder = open()
+  const canceled = open()
+  const patient = open()
   for (const read of [holder, open(), open(), open()]) read.hold(6.25 * MiB)
-  const [rejected, granted] = [canceled.reserve(MiB), patient.reserve(2 * MiB)]
+  const rejected = canceled.reserve(MiB)
+  const granted = patient.reserve(2 * MiB)
   assert.equal(holder.blocksOthers, true)
   onCancel[0]?.()
   await assert.rejects(Promise.race([rejected, setImmediate()]), { reason: 'Canceled' })

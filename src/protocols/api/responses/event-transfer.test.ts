@@ -105,7 +105,9 @@ for (const [name, options] of Object.entries({
 })) {
   test(`a large deletion is one message, whose chunks the watchers share: ${name}`, async () => {
     const { store, memory, all, watch, deleteAll } = await scene(options)
-    const [first, second, whole] = [watch(new PartStream()), watch(new PartStream()), watch(new WholeStream())]
+    const first = watch(new PartStream())
+    const second = watch(new PartStream())
+    const whole = watch(new WholeStream())
     await deleteAll()
     for (const stream of [first, second, whole]) {
       await until(() => stream.written.length === 2)
@@ -127,7 +129,8 @@ for (const [valueCacheBytes, rows] of [
     const stream = watch(new PartStream())
     await fixture.apply(store.applyDeleteRange({ key: 'k', rangeEnd: 'l', prevKv: false }))
     await fixture.flush()
-    const [getMany, scan] = [t.mock.method(fixture.engine, 'getMany'), t.mock.method(fixture.engine, 'scan')]
+    const getMany = t.mock.method(fixture.engine, 'getMany')
+    const scan = t.mock.method(fixture.engine, 'scan')
     hub.flush()
     await until(() => stream.written.length === 2)
     assert.deepEqual(stream.events, all)
@@ -273,7 +276,8 @@ test('closing the hub ends a stream in the middle of a message, so that its clie
 test('a host that needs whole messages fails a stream whose message exceeds the memory, but sends fragments', async () => {
   const { memory, all, watch, deleteAll } = await scene()
   memory.readBytesMax = 4 * MiB
-  const [whole, fragmented] = [watch(new WholeStream()), watch(new WholeStream(), { fragment: true })]
+  const whole = watch(new WholeStream())
+  const fragmented = watch(new WholeStream(), { fragment: true })
   await deleteAll()
   await until(() => fragmented.events.length === all.length)
   assert.equal(whole.failure?.message, errorTable.EventsTooLargeForMemory.text)
@@ -282,7 +286,8 @@ test('a host that needs whole messages fails a stream whose message exceeds the 
 test('an unread whole message gives up its memory after a timeout if another one waits', async () => {
   const { memory, timers, all, watch, deleteAll } = await scene()
   memory.limitBytes = 8 * MiB
-  const [unread, waiting] = [watch(new WholeStream()), watch(new WholeStream())]
+  const unread = watch(new WholeStream())
+  const waiting = watch(new WholeStream())
   unread.roomFor = 2
   await deleteAll()
   await settle(200)

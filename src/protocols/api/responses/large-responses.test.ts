@@ -313,7 +313,8 @@ test("lists beyond a client's share wait, but its gets and another client's list
   const lists = Array.from({ length: 30 }, () => start())
   await settle()
   assert.deepEqual([memory.waiting, lists[0]?.chunks?.blocks], [10, 'requests'])
-  const [get, other] = [start({ key: 'key 1002', rangeEnd: '' }), start({}, '10.0.0.2')]
+  const get = start({ key: 'key 1002', rangeEnd: '' })
+  const other = start({}, '10.0.0.2')
   await Promise.all([get.answered, other.answered])
   other.chunks?.close()
   for (const call of lists) {
@@ -351,7 +352,8 @@ test('unread sorted ranges and transactions hold no more values than a plain lis
 test('a read that can never fit is rejected, unless it can be read while it is sent', async () => {
   const { memory, start } = await scene()
   memory.readBytesMax = 3 * MiB
-  const [sorted, plain] = [start({ sortTarget: 4, sortOrder: 2 }), start()]
+  const sorted = start({ sortTarget: 4, sortOrder: 2 })
+  const plain = start()
   await Promise.all([sorted.answered, plain.answered])
   assert.match(sorted.failure?.message ?? '', /for the memory of this member/)
   defined(plain.chunks, 'it is sent in chunks').close()

@@ -12,7 +12,9 @@ function eventOf(key: string): Event {
 }
 
 test('an event is encoded once for its second watcher and then reused in any message', () => {
-  const [a, b, c] = [eventOf('a'), eventOf('b'), eventOf('c')]
+  const a = eventOf('a')
+  const b = eventOf('b')
+  const c = eventOf('c')
   const [first] = toSharedEvents([a, b])
   assert.equal(first?.encoded, undefined, 'one watcher: the message encodes it')
   const [, second] = toSharedEvents([c, a])
@@ -54,7 +56,8 @@ test('a list has the bytes of the codec, for any sizes, leases and types', async
 })
 
 test('a large value is sent by reference, unless it would keep a much larger Buffer alive', () => {
-  const [own, frame] = [Buffer.alloc(20_000), Buffer.alloc(1_000_000)]
+  const own = Buffer.alloc(20_000)
+  const frame = Buffer.alloc(1_000_000)
   const { kv } = eventOf('a')
   const parts = encodeEventList([
     { type: 'put', kv: { ...kv, value: own }, prevKv: { ...kv, value: frame.subarray(0, 20_000) } },

@@ -54,7 +54,9 @@ export class DescriptorIndex {
       return full
     }
     const extension = (reader: Reader): void => {
-      let [fieldName, extendee, number] = ['', '', 0]
+      let fieldName = ''
+      let extendee = ''
+      let number = 0
       readNestedMessage(reader, {
         1: () => {
           fieldName = reader.utf8()

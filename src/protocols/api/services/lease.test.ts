@@ -204,7 +204,8 @@ test('a long list of keys waits for memory and is then queried again, and a TTL 
   const backend = fakeMemberPort({ timeToLive: async () => ({ remainingSeconds: 1, grantedSeconds: 2, keys }) })
   const { memory } = backend.resources
   const held = memory.reserve({ id: 'other', connection: {} }, 'responses', memory.limitBytes)
-  const [long, short] = [new FakeCall(), new FakeCall()]
+  const long = new FakeCall()
+  const short = new FakeCall()
   leaseHandlers(backend).leaseTimeToLive({ id: 1n, keys: true }, long)
   leaseHandlers(backend).leaseTimeToLive({ id: 1n, keys: false }, short)
   await short.answered

@@ -103,7 +103,8 @@ class RangeMinimums {
 
   /** Keys share a leaf if the same number of bounds is at or below them. */
   #leafOf(key: string): number {
-    let [low, high] = [0, this.#bounds.length]
+    let low = 0
+    let high = this.#bounds.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if ((this.#bounds[middle] ?? '') <= key) low = middle + 1

@@ -319,7 +319,9 @@ export abstract class GrpcStream extends Stream implements CallContext, Deadline
   #deliver(buffer: Buffer, from: number, to: number, assembled: Buffer | undefined): void {
     const { path, request } = this.route
     const compressed = buffer[from] as number
-    let [bytes, start, end] = [buffer, from + prefixBytes, to]
+    let bytes = buffer
+    let start = from + prefixBytes
+    let end = to
     if (compressed !== 0) {
       const unzipped = this.#decompress(compressed, buffer.subarray(start, end))
       if (unzipped === undefined) return

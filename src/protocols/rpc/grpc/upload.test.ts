@@ -17,7 +17,8 @@ test('uploads that stop after announcing their size leave room for one that cont
   const { pool, open } = scene()
   for (let i = 0; i < 505; i++) open().extend(MiB, () => undefined)
   assert.equal(pool.usedBytes, 55 * MiB)
-  const [fast, stepsKiB] = [open(), [] as number[]]
+  const fast = open()
+  const stepsKiB = [] as number[]
   for (let i = 0; i < 5; i++) fast.extend(MiB - fast.grantedBytes, (bytes) => stepsKiB.push(bytes / 1024))
   assert.deepEqual(stepsKiB, [64, 64, 128, 256, 512])
 })

@@ -92,7 +92,8 @@ export class FrameReader {
     const frame = this.#partial
     this.#partial = noFrame
     this.#partialBytes = 0
-    const [type, flags] = [frame[3] as number, frame[4] as number]
+    const type = frame[3] as number
+    const flags = frame[4] as number
     const { keptInputs } = this.#connection
     this.#connection.onFrame(
       type,

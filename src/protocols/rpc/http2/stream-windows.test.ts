@@ -6,7 +6,8 @@ import type { StreamTable } from './stream-table.ts'
 import { narrowWindowBytes, StreamWindows } from './stream-windows.ts'
 
 test('a window narrows when its own SETTINGS frame is acknowledged, and widens at once', () => {
-  const [normalBytes, usedBytes] = [65_536, 2_000]
+  const normalBytes = 65_536
+  const usedBytes = 2_000
   const announced: number[] = []
   let notifications = 0
   const stream = { receiveWindow: normalBytes - usedBytes, onWindowNarrowed: () => notifications++ }

@@ -25,10 +25,12 @@ export const rbkv: StoreCommand<typeof flags> = {
   flags,
   async translate({ values }) {
     const name = values['raft-addr']
-    const [logDir, kvDir] = [values['log-dir'], values['kv-dir'] || values['log-dir']]
+    const logDir = values['log-dir']
+    const kvDir = values['kv-dir'] || values['log-dir']
     if (kvDir === '')
       throw new StoreUsageError('no directory given: set -kv-dir, and -log-dir to store the Raft log elsewhere')
-    const [grpc, raft] = [parseAddressFlag(values['grpc-addr'], 'grpc-addr'), parseAddressFlag(name, 'raft-addr')]
+    const grpc = parseAddressFlag(values['grpc-addr'], 'grpc-addr')
+    const raft = parseAddressFlag(name, 'raft-addr')
     const dataDir = resolve(kvDir)
     const hasSeparateLogDir = logDir !== '' && resolve(logDir) !== dataDir
     const joinAddress = values['join-addr']

@@ -26,7 +26,8 @@ export const vault: StoreCommand<typeof flags> = {
   async translate({ values, args: [directory, ...stray] }) {
     if (!directory) throw new StoreUsageError('no directory given: pass it after the flags')
     if (stray.length > 0) throw new StoreUsageError(`flags must come before the directory: ${stray.join(' ')}`)
-    const [http, raft] = [parseAddressFlag(values.haddr, 'haddr'), parseAddressFlag(values.raddr, 'raddr')]
+    const http = parseAddressFlag(values.haddr, 'haddr')
+    const raft = parseAddressFlag(values.raddr, 'raddr')
     const name = values.id || values.raddr
     const dataDir = resolve(directory)
     const clientUrl = values.join === '' ? undefined : toAdvertiseUrl(parseAddressFlag(values.join, 'join'))

@@ -28,8 +28,15 @@ async function posting(t: TestContext, rejections: number): Promise<() => Promis
     },
   })
   const api = createPlainApi({
-    ...{ services: [{ name: 'etcdserverpb.Cluster', methods }], timers, observer: noopObserver, log: silentLog },
-    ...{ maxRequestBytes: 1_000, maxTxnOps: 10, prefix: '', dialects: ['meta'], member: fakeMemberPort() },
+    services: [{ name: 'etcdserverpb.Cluster', methods }],
+    timers,
+    observer: noopObserver,
+    log: silentLog,
+    maxRequestBytes: 1_000,
+    maxTxnOps: 10,
+    prefix: '',
+    dialects: ['meta'],
+    member: fakeMemberPort(),
   })
   const server = createServer((request, response) => api.serve('/4', request, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -92,7 +92,8 @@ async function watchAll(input: DialectRequest): Promise<void> {
 async function join(input: DialectRequest): Promise<void> {
   const members = readJsonMembers(await readTextBody(input))
   const fields = new Map(members.filter(([name]) => name === 'id' || name === 'addr'))
-  const [id, addr] = [fields.get('id'), fields.get('addr')]
+  const id = fields.get('id')
+  const addr = fields.get('addr')
   if (!id || !addr)
     throw new HttpError(
       400,

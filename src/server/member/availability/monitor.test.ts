@@ -42,7 +42,13 @@ function setUp({ quorum = 2, regions = undefined as object | undefined } = {}) {
     }),
   }
   const parts = {
-    ...{ clock, condition, consensus, peers, regions, memberId: 1n, logger: silentLogger },
+    clock,
+    condition,
+    consensus,
+    peers,
+    regions,
+    memberId: 1n,
+    logger: silentLogger,
     config: { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 },
     reads: { takeLatestIndex: () => readIndexes.pop() },
     machine: { membership, appliedIndex: 5, store: { compactRevision: -1 } },

@@ -153,7 +153,8 @@ test('a sick member is neither stopped, repaired nor marked, and keeps its part 
   for (const state of sickStates) {
     for (const finding of Object.values(sickFindings)) {
       const { facts, actions } = step(state.facts, finding)
-      const [before, after] = [permits(state), permitsOf(conditionsOf(facts))]
+      const before = permits(state)
+      const after = permitsOf(conditionsOf(facts))
       assert.deepEqual([actions, seeksHelp(facts)], [[], seeksHelp(state.facts)])
       for (const permit of ['votes', 'applies', 'reads'] as const) assert.equal(after[permit], before[permit])
     }

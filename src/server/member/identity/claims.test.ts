@@ -45,7 +45,8 @@ for (const [one, other, expected] of [
   ['old contradicts', 'adopted voided', 'mismatch'],
 ] as const) {
   test(`the claims "${one}" and "${other}" are judged ${expected} from both sides`, () => {
-    const [own, peer] = [claim(one), claim(other)]
+    const own = claim(one)
+    const peer = claim(other)
     assert.deepEqual([matchClaims({ own, peer }), matchClaims({ own: peer, peer: own })], [expected, expected])
     assert.deepEqual(parseClaim(`${encodeClaim(peer)}.later`), peer)
   })

@@ -252,7 +252,9 @@ test('no order of elections, renewals, grants, restarts and late or repeated mes
   let shortened = 0
   for (let step = 0; step < 4_000; step++) {
     const { leader, clock, log, sent } = cluster
-    const [id, at, nowMs] = [BigInt(random.between(1, 4)), random.below(3), clock.monotonicMs()]
+    const id = BigInt(random.between(1, 4))
+    const at = random.below(3)
+    const nowMs = clock.monotonicMs()
     const grant = (): void => {
       const ttlSeconds = random.pick([30, 100, 600, 3_600])
       log.push({ id, ttlSeconds })

@@ -160,7 +160,8 @@ test('a follower is notified at once when its own write commits, even while comm
 
 test('a proposal forwarded to a leader with too much uncommitted is accepted once there is capacity', async () => {
   const { consensus, settled, forward, appended, acknowledge } = await leader()
-  const [first, second] = ['1'.repeat(700 * 1024), '2'.repeat(700 * 1024)]
+  const first = '1'.repeat(700 * 1024)
+  const second = '2'.repeat(700 * 1024)
   forward(first)
   forward(second)
   await settled()
@@ -206,7 +207,8 @@ test('a stopped member writes nothing, because its log may have been replaced', 
   const entries = [{ term: 2, index: 2, type: 'normal' as const, data: Buffer.alloc(0) }]
   consensus.step(newMessage({ type: 'MsgApp', from: 2n, to: 1n, term: 2, index: 1, logTerm: 1, entries, commit: 1 }))
   await consensus.stop()
-  const [before, acknowledged] = [written.length, sent.length]
+  const before = written.length
+  const acknowledged = sent.length
   await settled()
   assert.deepEqual([written.length, sent.length], [before, acknowledged])
 })
@@ -227,7 +229,8 @@ test('a follower forwards proposals in bounded messages, and rejects those it ca
     }
     consensus.propose({ case: 'put', value }, (error) => refused.push(error?.reason ?? ''))
   }
-  const [kib, mib] = [1024, 2 ** 20]
+  const kib = 1024
+  const mib = 2 ** 20
   for (const bytes of [kib, kib, 700 * kib, 700 * kib, 2 * mib - kib, kib]) put(bytes)
   await settled()
   const counts = sent.filter(({ type }) => type === 'MsgProp').map(({ entries }) => entries.length)
@@ -289,7 +292,8 @@ async function follower() {
 test("the first applied write sets a member's epoch, and a proposal id carries the lowest pending sequence", async () => {
   const { proposals, write } = await follower()
   proposals.take(await write(), 7)
-  const [first, second] = [await write(), await write()]
+  const first = await write()
+  const second = await write()
   proposals.take(first, 8)
   proposals.newId()
   const ids = [first, second, await write()].map(
@@ -410,7 +414,8 @@ async function leaderWithAppendInFlight() {
 
 test('proposals that arrive while an append is uncommitted share the next append and its sync', async () => {
   const { consensus, settled, disk, forward, appended, acknowledge } = await leaderWithAppendInFlight()
-  const [{ lastIndex }, { syncs }] = [consensus.status(), disk]
+  const { lastIndex } = consensus.status()
+  const { syncs } = disk
   forward('second')
   await settled()
   consensus.propose({ case: 'leaseRevoke', value: { id: 1n } }, () => undefined)

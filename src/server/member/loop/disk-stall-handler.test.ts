@@ -29,7 +29,8 @@ function leader() {
     await undefined
   }
   const triesAgain = async (): Promise<number> => {
-    const [from, before] = [ticks, tries]
+    const from = ticks
+    const before = tries
     while (tries === before && ticks < from + 1_000) await tick()
     return ticks - from
   }

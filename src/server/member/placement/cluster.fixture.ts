@@ -103,7 +103,9 @@ export class ModelCluster {
 
   #runRound(member: number): void {
     const { bytesPerSecond = 1_000, silentMember, transfersFail = false } = this.#scenario
-    const [own, nowMs, isLeader] = [this.at(member), this.second * roundMs, member === this.leader]
+    const own = this.at(member)
+    const nowMs = this.second * roundMs
+    const isLeader = member === this.leader
     const roundTripsMs = this.#ping(member)
     const syncsMs = this.#sync(member, bytesPerSecond > 0)
     own.onRound(
@@ -121,7 +123,8 @@ export class ModelCluster {
     for (const id of successors) {
       if (Number(id) === silentMember || (transfer === undefined && !own.isExchangeDue(id))) continue
       const peer = this.at(Number(id))
-      const [request, response] = [own.reportTo(id, nowMs), peer.reportTo(BigInt(member), nowMs)]
+      const request = own.reportTo(id, nowMs)
+      const response = peer.reportTo(BigInt(member), nowMs)
       peer.onReport(BigInt(member), request, nowMs)
       own.onReport(id, response, nowMs)
     }

@@ -33,7 +33,8 @@ function setUp(changes: Partial<typeof defaults> = {}) {
   const state = { ...defaults, ...changes }
   const clock = Object.assign(new SimulatedClock(), { cpuMs: (): number => clock.monotonicMs() / 2 })
   const placement = new Placement({ ...state, memberId: 1n, priority: 1, isQuorum, condition: () => 'healthy' })
-  const [onRound, planTransfer] = [mock.method(placement, 'onRound'), mock.method(placement, 'planTransfer')]
+  const onRound = mock.method(placement, 'onRound')
+  const planTransfer = mock.method(placement, 'planTransfer')
   const events: string[] = []
   const sent: VitalsReport[] = []
   const record =

@@ -87,7 +87,8 @@ export class PlacementLoop {
 
   #openRound(): OpenRound {
     const { clock, log } = this.#parts
-    const [startMs, startCpuMs] = [clock.monotonicMs(), clock.cpuMs?.() ?? 0]
+    const startMs = clock.monotonicMs()
+    const startCpuMs = clock.cpuMs?.() ?? 0
     return { startMs, startCpuMs, startBytes: log.stats.bytesWritten, timerDelaysMs: [], syncsMs: [] }
   }
 

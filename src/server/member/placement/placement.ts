@@ -176,7 +176,8 @@ export class Placement {
       (id) => this.fitnessOf(id),
     )
     if (to === undefined) return undefined
-    const [own, best] = [this.fitnessOf(memberId), this.fitnessOf(to)]
+    const own = this.fitnessOf(memberId)
+    const best = this.fitnessOf(to)
     // A damaged or stalled leader has rules of its own for when to leave.
     if (!isServing(this.#options.condition()) || best.severity !== 0 || best.isSlow) return undefined
     if (own.isSlow && avoidsSlowMembers) return { to, reason: this.slowCause === undefined ? 'overloaded' : 'slow' }

@@ -38,7 +38,8 @@ test('a back-off starts over once it has been over for its own length, and for a
 })
 
 test('a peer with another clock adopts a back-off and its clearing, but no outdated record', () => {
-  const [own, peer] = [new TransferHistory(), new TransferHistory()]
+  const own = new TransferHistory()
+  const peer = new TransferHistory()
   own.record('slow', 0)
   const shared = own.share(5_000)
   peer.merge(shared, 100_000)

@@ -138,7 +138,10 @@ function scaleGrowth(growth: EditGrowth, share: number): EditGrowth {
   const { rowBytes, currentBytes, keys, memoryBytes, keptMemoryBytes } = growth
   return {
     ...growth,
-    ...{ rowBytes: share * rowBytes, currentBytes: share * currentBytes, keys: share * keys },
-    ...{ memoryBytes: share * memoryBytes, keptMemoryBytes: share * keptMemoryBytes },
+    rowBytes: share * rowBytes,
+    currentBytes: share * currentBytes,
+    keys: share * keys,
+    memoryBytes: share * memoryBytes,
+    keptMemoryBytes: share * keptMemoryBytes,
   }
 }

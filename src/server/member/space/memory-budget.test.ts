@@ -26,7 +26,8 @@ test('from the minimum limit upwards, everything that can be held at once leaves
       const sized = new MemoryBudget({ heapBytes, processBytes }, 64 * MiB)
       const fixedBytes = queues.reduce((sum, queue) => sum + sized.boundOf(queue), sized.valueCacheBytes)
       for (const used of [0, 0.5, 1]) {
-        const [dataBytes, watcherBytes] = [used * sized.dataBytesMax, used * sized.watcherBytesMax]
+        const dataBytes = used * sized.dataBytesMax
+        const watcherBytes = used * sized.watcherBytesMax
         const held = fixedBytes + dataBytes + watcherBytes + sized.poolBytes(offHeap(dataBytes / MiB), watcherBytes)
         assert.ok(Math.floor(held) + 128 * MiB <= processBytes, JSON.stringify({ processBytes, heapBytes, used }))
       }

@@ -78,7 +78,8 @@ export class RevisionSamples {
 
   async #load(): Promise<void> {
     const { files, clock } = this.#options
-    const [startMs, startRevision] = [clock.monotonicMs(), this.#options.revision()]
+    const startMs = clock.monotonicMs()
+    const startRevision = this.#options.revision()
     if ((await files.stat(this.#path)) === undefined) return
     const [checksum, json = ''] = (await files.readFile(this.#path)).toString().split('\n')
     if (checksum !== String(crc32c(Buffer.from(json)))) throw new Error(`${this.#path} is damaged`)

@@ -47,7 +47,8 @@ export async function rejectMissingWal(
   { rebuilt }: { readonly rebuilt: boolean },
 ): Promise<void> {
   const { current, next } = stateDirectories(member)
-  const [state, received] = [await inspectState(files, current), await inspectState(files, next)]
+  const state = await inspectState(files, current)
+  const received = await inspectState(files, next)
   // A restored member has keys from the start. Its WAL may be elsewhere, with `--wal-dir` omitted by mistake.
   const isInitialState = (summary: StateSummary): boolean =>
     summary.index <= bootstrapIndex && !summary.hasLog && (rebuilt || summary.revisions === 0)

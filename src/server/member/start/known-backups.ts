@@ -47,7 +47,8 @@ async function findRecord(files: Files, member: string): Promise<string | undefi
 }
 
 async function inspectPlaces(files: Files, member: string): Promise<{ path: string; content: string }[]> {
-  const [database, nested] = [etcdDatabasePath(member), memberDirectory(member)]
+  const database = etcdDatabasePath(member)
+  const nested = memberDirectory(member)
   return [
     { path: database, content: await hashLastRevision(files, database) },
     { path: nested, content: (await files.stat(nested)) === undefined ? absent : 'nested' },

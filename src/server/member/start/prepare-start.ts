@@ -154,7 +154,8 @@ async function recoverState({ files, directory, logger, config, onSwapFinished }
   })
   if (done !== 'nothing') logger.info(`an interrupted snapshot installation was ${done}`)
   if (done === 'finished') await onSwapFinished()
-  const [from, to] = [await detectEngineKind(current, files), config.storageEngine]
+  const from = await detectEngineKind(current, files)
+  const to = config.storageEngine
   if (from === undefined) {
     throw new StorageError(
       'Damaged',

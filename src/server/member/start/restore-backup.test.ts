@@ -133,7 +133,8 @@ async function stateOf(dataDir: string, walDir = join(dataDir, 'member', 'wal'))
 }
 
 test('each member of the new cluster gets the same state and a fresh membership', async () => {
-  const [a, b] = [optionsFor('a'), optionsFor('b', { walDir: join(directory, 'wal-b') })]
+  const a = optionsFor('a')
+  const b = optionsFor('b', { walDir: join(directory, 'wal-b') })
   const restored = [await restoreBackup(a), await restoreBackup(b)]
   const states = [await stateOf(a.dataDir), await stateOf(b.dataDir, b.walDir)]
   const expected = bootstrapMembers(members, 'new')
@@ -265,7 +266,8 @@ test("a repeated restore removes its own partial log, but not another restore's"
 })
 
 test('lost+found neither blocks a restore nor is removed by a failed one', async () => {
-  const [dataDir, walDir] = [join(directory, 'volume'), join(directory, 'wal-volume')]
+  const dataDir = join(directory, 'volume')
+  const walDir = join(directory, 'wal-volume')
   for (const volume of [dataDir, walDir]) await mkdir(join(volume, 'lost+found'), { recursive: true })
   const openState = () => Promise.reject(new Error('no backup'))
   await assert.rejects(restoreBackup(optionsFor('a', { dataDir, walDir, openState })), /no backup/)

@@ -73,7 +73,8 @@ export async function checkClusterIsDown(options: FormerClusterOptions): Promise
     const withQuorum = responding && !knowsOwnRemoval ? await askAny(true, 'a former peer has no quorum') : undefined
     const { url, response } = withQuorum ?? responding ?? {}
     const listed = response?.members.find(({ id }) => id === memberId)
-    const [hasQuorum, listsMember] = [withQuorum !== undefined, listed !== undefined]
+    const hasQuorum = withQuorum !== undefined
+    const listsMember = listed !== undefined
     const isCopy = hasQuorum && listed !== undefined && (await isDeliberateCopy(config, listed.peerUrls, logger))
     const { message } = decide('isClusterDown', { url, hasQuorum, listsMember, knowsOwnRemoval, isCopy })
     if (message !== undefined) logger.warn(message, { 'peer-url': url })

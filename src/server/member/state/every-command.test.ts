@@ -86,7 +86,8 @@ const shownMax = 200
 
 function dataOf(command: CommandInit): Data {
   const shown = (): string => fc.stringify(command).slice(0, shownMax)
-  return { type: 'normal', data: Command.encode({ id: 1n, ...command }), ...{ [fc.toStringMethod]: shown } }
+  const data: Data = { type: 'normal', data: Command.encode({ id: 1n, ...command }) }
+  return Object.assign(data, { [fc.toStringMethod]: shown })
 }
 
 /** The caller, which is checked while authentication is enabled. */

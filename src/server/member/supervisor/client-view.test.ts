@@ -7,7 +7,8 @@ test('a member stays hidden until it has applied as much as its predecessor', as
   await using earlier = await startHosts(['a'])
   await using later = await startHosts(['a'])
   for (let i = 0; i < 10; i++) await earlier.a.put('ahead')
-  const [predecessor, member] = [earlier.a.host.member, later.a.host.member]
+  const predecessor = earlier.a.host.member
+  const member = later.a.host.member
   const view = new ClientView()
   view.tryToShow(predecessor)
   view.hide()

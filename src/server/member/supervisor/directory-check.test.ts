@@ -90,7 +90,8 @@ test('after a crash, records that are only in the log count from the first hands
   await using cluster = await startHosts(['a', 'b'])
   const { a, b } = cluster
   await cp(a.path(), `${a.path()}.volume`, { recursive: true, filter: (path) => !/lock\.|\.next$/.test(path) })
-  const [memberId, id] = [b.host.memberId, idOf(b)]
+  const memberId = b.host.memberId
+  const id = idOf(b)
   await mount(a)
   await b.stop()
   await a.spawn()
@@ -101,7 +102,8 @@ test('after a crash, records that are only in the log count from the first hands
 test('a directory keeps its ID through a repair, a change of engine, and the loss or damage of its file', async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { c } = cluster
-  const [id, path] = [idOf(c), c.path('wal/directory.id')]
+  const id = idOf(c)
+  const path = c.path('wal/directory.id')
   const changes = [
     () => c.loseState(),
     () => rm(path),

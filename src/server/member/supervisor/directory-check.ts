@@ -176,7 +176,8 @@ function describeMismatch({ own, peer }: Claims): string {
     if (hasStartedOver(own, peer))
       return "this member has probably started without its data, because a peer's cluster is older"
   }
-  const [isPeerMoved, isOwnMoved] = [contradicts(own, peer), contradicts(peer, own)]
+  const isPeerMoved = contradicts(own, peer)
+  const isOwnMoved = contradicts(peer, own)
   if (isPeerMoved === isOwnMoved)
     return "ignoring a peer whose data directory has another origin or other records than this member's"
   return isPeerMoved

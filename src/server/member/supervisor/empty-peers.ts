@@ -171,7 +171,8 @@ async function hearEmptyPeer({ history, machine }: Member, id: bigint): Promise<
   const hasPublished = (machine.membership.member(id)?.clientUrls.length ?? 0) > 0
   const hearing = await history.hear(id).catch((error: unknown) => history.comparison.skip(error, id))
   if (hearing === undefined) return undefined
-  const [ownOrigin, peerOrigin] = [machine.membership.origin.id, hearing.peer.emptyOriginId]
+  const ownOrigin = machine.membership.origin.id
+  const peerOrigin = hearing.peer.emptyOriginId
   const hasOtherOrigin = ownOrigin !== '' && peerOrigin !== '' && ownOrigin !== peerOrigin
   const hasStartedOver = hasOtherOrigin || (hasPublished && hearing.peer.neverHadLeader)
   const opinion = judgeEmptyPeer({ ...hearing, hasStartedOver })

@@ -49,7 +49,8 @@ function sender() {
 }
 
 test("a snapshot that is skipped because the replaced member's transfer is still running is reported to the new core", async (t) => {
-  const [replaced, successor] = [sender(), sender()]
+  const replaced = sender()
+  const successor = sender()
   let running = replaced
   const peers = peersOf(() => running.member)
   t.after(() => peers.transport.close())

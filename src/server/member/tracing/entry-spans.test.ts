@@ -48,7 +48,8 @@ const at =
 
 test('work shared by a batch appears in the trace of every request in it', () => {
   const { spans, propose } = setUp()
-  const [one, two] = [propose(), propose()]
+  const one = propose()
+  const two = propose()
   spans.onAccepted([one.proposal, two.proposal], 2, at(8))
   const written = entries(6, 8) // entry 6 is not traced
   const appends = spans.onAppend(written)

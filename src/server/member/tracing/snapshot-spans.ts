@@ -25,7 +25,8 @@ export function startSnapshotInstallSpan(
 
 /** Passes the chunks through, and records their count and size on the span. */
 export async function* countChunks(chunks: AsyncIterable<Buffer>, span: Span): AsyncGenerator<Buffer> {
-  let [bytes, count] = [0, 0]
+  let bytes = 0
+  let count = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
     count++

@@ -121,7 +121,8 @@ export class DeliveredFiles {
   ): Promise<void> {
     const { files } = this.#options
     const { id, name, from, bytes } = entry
-    const [durable, growing] = [join(this.#path, id), join(this.#path, `${id}.part`)]
+    const durable = join(this.#path, id)
+    const growing = join(this.#path, `${id}.part`)
     if (from > 0) {
       if ((await files.stat(durable))?.bytes !== from)
         throw new SnapshotStreamError(`the first ${from} bytes of the snapshot's file ${name} are no longer here`)

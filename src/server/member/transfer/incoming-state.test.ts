@@ -30,7 +30,8 @@ async function indexIn(folder: string): Promise<number | undefined> {
   return applied?.index
 }
 
-const [oldIndex, newIndex] = [10, 50]
+const oldIndex = 10
+const newIndex = 50
 
 const rows = [
   { name: 'while the new state is written', steps: ['incoming'], logMark: oldIndex, want: oldIndex, done: 'nothing' },

@@ -11,7 +11,8 @@ import { PeerView } from './peer-view.ts'
 import type { TierPorts, TierSettings } from './ports.ts'
 
 test("a joining region is served again after its snapshot's receiver has crashed, even in an idle cluster", () => {
-  const [crashed, neighbor] = [21n, 22n]
+  const crashed = 21n
+  const neighbor = 22n
   const clock = new SimulatedClock()
   const snapshotsSent: bigint[] = []
   const settings = {
@@ -59,7 +60,8 @@ function fetchOverLink(ticksPerResponse: number, isLost = (_response: number) =>
   const settings = { region: 1n, localElectionTicks: 10, globalElectionTicks: 50 } as TierSettings
   const data = Buffer.alloc(4 * 2 ** 20)
   const link: { entries: Entry[]; arrivalTick: number }[] = []
-  let [held, sent] = [1, 0]
+  let held = 1
+  let sent = 0
   const source = {
     committed: { durableIndex: () => 51, entriesAfter: (index: number) => [{ index: index + 1, data }] },
     send: (_to: bigint, { value: { entries } }: { value: { entries: Entry[] } }) => {

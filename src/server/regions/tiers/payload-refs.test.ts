@@ -12,7 +12,8 @@ function propose(regionLeader: PayloadRefs, leader: PayloadRefs, data: Buffer): 
 }
 
 test("a region leader ignores its predecessor's references, and gets the data with the next attempt", () => {
-  const [leader, successor] = [new PayloadRefs(1), new PayloadRefs(4)]
+  const leader = new PayloadRefs(1)
+  const successor = new PayloadRefs(4)
   const append = propose(new PayloadRefs(3), leader, Buffer.from('old'))
   const late = leader.pack(append)
   const own = propose(successor, leader, Buffer.from('new'))
@@ -22,7 +23,8 @@ test("a region leader ignores its predecessor's references, and gets the data wi
 })
 
 test('a region leader keeps a bounded amount of payloads, and dropped ones are resent in full', () => {
-  const [leader, regionLeader] = [new PayloadRefs(1), new PayloadRefs(3)]
+  const leader = new PayloadRefs(1)
+  const regionLeader = new PayloadRefs(3)
   const append = propose(regionLeader, leader, Buffer.alloc(bounds.uncommittedBytes + 1))
   propose(regionLeader, leader, Buffer.from('next'))
   assert.ok(regionLeader.unpack(leader.pack(append)) === undefined)

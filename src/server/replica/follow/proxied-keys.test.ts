@@ -17,7 +17,8 @@ async function callsFor(request: TxnRequestInit): Promise<string[]> {
     },
   }
   const local = { member: { auth: { enabled: false } }, newDeadlineMs: () => 0 }
-  const [remote, users] = [{ member: async () => source }, { requireUnchanged: async () => undefined }]
+  const remote = { member: async () => source }
+  const users = { requireUnchanged: async () => undefined }
   const keys = new ProxiedKeys(local as never, () => remote as never, users as never, assert.ifError)
   await keys.readTxn(TxnRequest.create(request), new FakeCall())
   return calls

@@ -190,7 +190,8 @@ export class IndexCheckpointWriter {
   /** Omits the keys that are newer than the checkpoint. */
   #addLeaf({ from, skip, slots, heads }: LeafPart, positions: KeyPositions): void {
     this.#stepRevisionsLeft -= slots.length
-    const [keptPositions, keptHeads] = [new Int32Array(slots.length), new Uint32Array(slots.length)]
+    const keptPositions = new Int32Array(slots.length)
+    const keptHeads = new Uint32Array(slots.length)
     let count = 0
     let live = 0
     for (let i = 0; i < slots.length; i++) {

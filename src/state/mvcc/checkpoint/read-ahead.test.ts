@@ -42,7 +42,8 @@ test('parts are read concurrently and closed when the consumer stops', async () 
   const engine = await engineOf(dense)
   const source = await withReadAhead(engine)
   const scan = engine.scan.bind(engine)
-  let [open, most] = [0, 0]
+  let open = 0
+  let most = 0
   engine.scan = async function* (options): AsyncGenerator<readonly Row[]> {
     most = Math.max(most, ++open)
     try {

@@ -52,10 +52,8 @@ export async function splitRange(
   count: number,
 ): Promise<readonly KeyRange[]> {
   if (count < 2) return [whole]
-  const [first, last] = [
-    await findBoundaryRevision(engine, whole, false),
-    await findBoundaryRevision(engine, whole, true),
-  ]
+  const first = await findBoundaryRevision(engine, whole, false)
+  const last = await findBoundaryRevision(engine, whole, true)
   if (first === undefined || last === undefined) return [whole]
   const step = Math.max(1, Math.ceil((last - first + 1) / count))
   const parts: KeyRange[] = []

@@ -91,7 +91,8 @@ test('a large scan returns only readable keys, and a batch stays valid while the
   for (const valueCacheBytes of [0, 100_000_000]) {
     const made = await TestStore.open({ valueCacheBytes })
     const written = Array.from({ length: 7000 }, (_, i) => {
-      const [key, value] = [`${i}`.padEnd(i % 100, '\xff'), `${i}`.padEnd(i === 2500 ? 1 << 20 : 0)]
+      const key = `${i}`.padEnd(i % 100, '\xff')
+      const value = `${i}`.padEnd(i === 2500 ? 1 << 20 : 0)
       made.store.applyPut(putOf(key, value))
       return `${key}=${value}`
     })
@@ -174,7 +175,8 @@ test('the pages of changes list each revision at which the readable keys differ 
       const after = Math.max(1, store.compactRevision)
       const expected: [number, number][] = []
       for (let revision = store.revision; revision > after; revision--) {
-        const [now, earlier] = [await shown(revision), await shown(revision - 1)]
+        const now = await shown(revision)
+        const earlier = await shown(revision - 1)
         const deleted = earlier.filter(({ key }) => !now.some((kv) => kv.key === key))
         const count = deleted.length + now.filter(({ modRevision }) => modRevision === revision).length
         if (count > 0) expected.push([revision, count])

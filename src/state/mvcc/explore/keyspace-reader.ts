@@ -165,7 +165,8 @@ export class KeyspaceReader {
     const slot = index.find(key)
     const record = slot < 0 ? notFound : index.visibleRecordAt(slot, at)
     if (record === notFound) return undefined
-    const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
+    const main = index.mainRevisionOf(slot, record)
+    const sub = index.subRevisionOf(slot, record)
     const row = await this.#readRow(main, sub)
     if (row !== undefined) return decodeRow(row)
     if (at < this.state.compactRevision) throw new RequestError('Compacted')

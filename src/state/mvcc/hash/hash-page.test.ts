@@ -31,7 +31,8 @@ async function hashPages({ state, revision, compactRevision }: Store): Promise<P
 }
 
 test('a wrong value changes the hash of its page only', async () => {
-  const [sound, changed] = [await hashPages(await fillStore()), await hashPages(await fillStore(1_500))]
+  const sound = await hashPages(await fillStore())
+  const changed = await hashPages(await fillStore(1_500))
   assert.deepEqual(
     sound.map(({ hash }, i) => hash === changed[i]?.hash),
     [true, false, true],

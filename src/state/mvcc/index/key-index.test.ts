@@ -77,7 +77,8 @@ function collect(
     for (const slot of slots) {
       const record = index.visibleRecordAt(slot, revision)
       if (record === notFound) continue
-      const [main, create] = [index.mainRevisionOf(slot, record), index.createRevisionOf(slot, record)]
+      const main = index.mainRevisionOf(slot, record)
+      const create = index.createRevisionOf(slot, record)
       seen.push(`${index.slots.keyOf(slot)} ${main} ${create} ${index.versionOf(slot, record)}`)
     }
     if (next === undefined) return seen
@@ -122,7 +123,8 @@ for (const seed of [1, 2, 3]) {
       if (main % 2000 !== 0) continue
       for (let i = 0; i < 6; i++) {
         const revision = i === 0 ? main : compacted + draw(main - compacted + 1)
-        const [from, to] = [keyAt(draw(5000)), i % 3 === 0 ? undefined : keyAt(draw(5000))]
+        const from = keyAt(draw(5000))
+        const to = i % 3 === 0 ? undefined : keyAt(draw(5000))
         const want = naive.at(revision, from, to)
         assert.deepEqual(collect(index, revision, { from, to }, false), want)
         assert.deepEqual(collect(index, revision, { from, to }, true), want.toReversed())

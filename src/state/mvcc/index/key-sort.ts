@@ -98,7 +98,8 @@ class SlotSorter {
       if (this.#isStepOver(end - start)) yield
       return
     }
-    let [lowest, highest] = [this.#headAt(start), this.#headAt(start)]
+    let lowest = this.#headAt(start)
+    let highest = this.#headAt(start)
     yield* this.#inSteps(start, end, (from, to) => {
       for (let i = from; i < to; i++) {
         lowest = Math.min(lowest, this.#headAt(i))

@@ -52,7 +52,8 @@ test('the sparse leaves of a checkpoint are merged when it is loaded', () => {
   const table = new KeySlots()
   const keys = jobs.filter((_, i) => i % 7 === 0)
   const parts = keys.map((from, i) => {
-    const [slot, skip] = [allocate(table, from), i % 9]
+    const slot = allocate(table, from)
+    const skip = i % 9
     return { from, skip, slots: Int32Array.of(slot), heads: Uint32Array.of(table.keys.headOf(slot, skip)) }
   })
   const tree = new KeyTree(table)

@@ -130,7 +130,8 @@ test('usage and rejections match a model that recounts all keys, through rollbac
         for (const earlier of accepted) applyToModel(trial, earlier)
         const result = applyToModel(trial, each)
         const exceeds = [...limits].some(([prefix, { keys, bytes }]) => {
-          const [before, after] = [usageIn(model, prefix), usageIn(trial, prefix)]
+          const before = usageIn(model, prefix)
+          const after = usageIn(trial, prefix)
           return [keys, bytes].some((limit, i) => limit > 0 && (after[i] ?? 0) > Math.max(limit, before[i] ?? 0))
         })
         const { store } = real

@@ -21,7 +21,8 @@ test('a survey predicts the bytes and keys that each compaction frees, and the m
   for (let seed = 0; seed < 6; seed++) {
     const random = new Random(seed)
     const index = new KeyIndex()
-    const [after, upTo] = [100, 500 + 700 * seed]
+    const after = 100
+    const upTo = 500 + 700 * seed
     for (let revision = 2; revision <= upTo; revision++) {
       const key = random.chance(0.3) ? 'hot' : `${random.below(40)}`.padEnd(random.pick([1, 600]), '.')
       for (let sub = 0; sub === 0 || random.chance(0.3); sub++) {
@@ -75,7 +76,8 @@ test('the memory that the next write of a key adds is known', () => {
   const total = (): number => index.footprint.heapBytes + index.footprint.offHeapBytes
   for (let revision = 2; revision < 400; revision++) {
     if (revision % 150 === 0) compact(index, revision - 50)
-    const [before, { memoryBytes }] = [total(), measureNextRecord(index, slot, revision - 1)]
+    const before = total()
+    const { memoryBytes } = measureNextRecord(index, slot, revision - 1)
     index.put('key', revision, 0)
     assert.ok(Math.abs(total() - before - memoryBytes) <= 1, `revision ${revision}`)
   }

@@ -99,7 +99,8 @@ export function* measureKept(index: KeyIndex, revision: number): Generator<void,
       kept.rowBytes += index.rowBytesOf(slot, record)
       visited++
     }
-    const [key, history] = [slots.memoryOfKey(slot), forecastMemory(slots.histories, slot, dropped)]
+    const key = slots.memoryOfKey(slot)
+    const history = forecastMemory(slots.histories, slot, dropped)
     kept.rowBytes += index.rowBytesOf(slot, newestRecord)
     kept.heapBytes += key.heapBytes + history.heapBytes
     kept.offHeapBytes += key.offHeapBytes + history.offHeapBytes

@@ -33,7 +33,8 @@ export async function* findMissingRows(
   for (let first = 0; first < index.slots.highWaterMark; first += keysPerRead) {
     const rows = Array.from({ length: Math.min(keysPerRead, index.slots.highWaterMark - first) }, (_, i) => {
       const slot = first + i
-      const [revision, isLive] = [index.mainRevisionOf(slot, newestRecord), index.versionOf(slot, newestRecord) > 0]
+      const revision = index.mainRevisionOf(slot, newestRecord)
+      const isLive = index.versionOf(slot, newestRecord) > 0
       // A free slot has revision 0.
       const mayBeCompacted = isLive ? compactRevision > knownRevision : Math.max(0, compactRevision) >= revision
       const rowKey = revisionKey(revision, index.subRevisionOf(slot, newestRecord), !isLive)

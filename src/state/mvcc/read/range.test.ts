@@ -33,7 +33,8 @@ test('requests skip a long run of deleted keys', async (t) => {
     const keys = index.keysScanned - scannedBefore
     assert.ok(keys < 1500 && calls < 15, `${name}: ${keys} keys in ${calls} searches`)
   }
-  const [first, last] = [keyOf(0), keyOf(20_001)]
+  const first = keyOf(0)
+  const last = keyOf(20_001)
   const cases: [Partial<RangeRequest>, keys: string[], count: number][] = [
     [{ key: keyOf(1), limit: 1 }, [last], 1],
     [{ rangeEnd: last, limit: 1, sortOrder: SortOrder.Descend }, [first], 1],
@@ -84,7 +85,8 @@ test('keys and counts at any revision match a model, through deletes, rollbacks 
   let live = new Set(Array.from({ length: 3000 }, (_, i) => i))
   const snapshots = new Map([[store.revision, [...live]]])
   for (let step = 0; step < 120; step++) {
-    const [from, kind] = [entropy.below(4000), entropy.below(6)]
+    const from = entropy.below(4000)
+    const kind = entropy.below(6)
     const numbers = Array.from({ length: 1 + entropy.below(kind % 2 === 0 ? 1500 : 3) }, (_, i) => from + i)
     const puts = numbers.map((i): RequestOp => ({ request: { case: 'requestPut', value: putOf(keyOf(i), 'v') } }))
     if (kind < 2) {
@@ -111,8 +113,10 @@ test('keys and counts at any revision match a model, through deletes, rollbacks 
     for (let read = 0; read < 10; read++) {
       const [revision, existing] = readable[entropy.below(readable.length)] ?? assert.fail()
       // Few distinct ends, so that ranges share them as pages do.
-      const [start, end] = [700 * entropy.below(4), 1400 * entropy.below(5)]
-      const [limit, sortOrder] = [1 + entropy.below(3), read % 2 === 0 ? SortOrder.None : SortOrder.Descend]
+      const start = 700 * entropy.below(4)
+      const end = 1400 * entropy.below(5)
+      const limit = 1 + entropy.below(3)
+      const sortOrder = read % 2 === 0 ? SortOrder.None : SortOrder.Descend
       const request = { key: keyOf(start), rangeEnd: end === 0 ? '\0' : keyOf(end), revision, limit, sortOrder }
       const countOnly = read % 5 === 0
       const { kvs, count } = await store.range(rangeOf({ ...request, countOnly }))
@@ -128,7 +132,8 @@ test('a leased key of a large deletion keeps its lease in the past only, also th
   const fixture = await TestStore.open({ valueCacheBytes: 10_000_000 })
   const { store } = fixture
   for (let i = 0; i < 3000; i++) store.applyPut(putOf(keyOf(i), 'v', { lease: 1n }))
-  const [key, { revision }] = [keyOf(2998), store]
+  const key = keyOf(2998)
+  const { revision } = store
   await deleteKeys(fixture, 0, 2999)
   const success: RequestOp[] = [
     { request: { case: 'requestPut', value: putOf(key, 'undone', { lease: 2n }) } },

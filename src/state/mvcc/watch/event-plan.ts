@@ -214,10 +214,12 @@ function findPrevious(state: StoreState, slot: number, { key, modRevision }: Key
   const { index } = state
   const record = slot < 0 ? notFound : index.visibleRecordAt(slot, modRevision - 1)
   assert(record !== notFound, 'a pinned revision keeps its keys', modRevision)
-  const [main, sub] = [index.mainRevisionOf(slot, record), index.subRevisionOf(slot, record)]
+  const main = index.mainRevisionOf(slot, record)
+  const sub = index.subRevisionOf(slot, record)
   const value = state.deletedValue(slot, main, sub)
   if (value === undefined) return { main, sub }
-  const [createRevision, version] = [index.createRevisionOf(slot, record), index.versionOf(slot, record)]
+  const createRevision = index.createRevisionOf(slot, record)
+  const version = index.versionOf(slot, record)
   const kv = { key, createRevision, modRevision: main, version, value, lease: index.slots.lastLeaseOf(slot) }
   // A row from a restored snapshot may be longer than its shortest encoding, and the plan has announced its size.
   return keyRowBytes(kv) === index.rowBytesOf(slot, record) - revisionKeyBytes ? kv : { main, sub }

@@ -126,7 +126,8 @@ class OldestChanges {
     for (; record !== notFound; record = index.recordAfter(slot, record), added++) {
       const main = index.mainRevisionOf(slot, record)
       if (main > this.upTo) break
-      const [sub, deleted] = [index.subRevisionOf(slot, record), index.versionOf(slot, record) === 0]
+      const sub = index.subRevisionOf(slot, record)
+      const deleted = index.versionOf(slot, record) === 0
       this.refs.push({ main, sub, slot, deleted, bytes: index.rowBytesOf(slot, record) })
       if (++this.#addedSinceTrim === searchedChanges) this.trim()
     }

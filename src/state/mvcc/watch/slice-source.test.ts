@@ -29,7 +29,8 @@ async function untilSynced(hub: WatchHub, clients: readonly Client[] = []): Prom
 async function resume(t: TestContext, fixture: TestStore, request: Partial<WatchRequest>) {
   const { engine, store } = fixture
   let rows = 0
-  const [getMany, scan] = [engine.getMany.bind(engine), engine.scan.bind(engine)]
+  const getMany = engine.getMany.bind(engine)
+  const scan = engine.scan.bind(engine)
   t.mock.method(engine, 'getMany', (keys: readonly Buffer[]) => {
     rows += keys.length
     return getMany(keys)
@@ -258,12 +259,14 @@ class Scene {
   }
 
   #drawKeys(count: number): string[] {
-    const [prefix, first] = [this.#pick(['a/', 'b/', 'c/']), this.#entropy.below(2000)]
+    const prefix = this.#pick(['a/', 'b/', 'c/'])
+    const first = this.#entropy.below(2000)
     return Array.from({ length: count }, (_, i) => keyOf(prefix, (first + 7 * i) % 2000))
   }
 
   #drawRange(): [key: string, rangeEnd: string] {
-    const [prefix, first] = [this.#pick(['a', 'b', 'c']), this.#entropy.below(2000)]
+    const prefix = this.#pick(['a', 'b', 'c'])
+    const first = this.#entropy.below(2000)
     const key = keyOf(`${prefix}/`, first)
     return this.#pick([
       [this.#changes.at(-1)?.key ?? key, ''],

@@ -87,7 +87,9 @@ test('watchers that catch up at different speeds share the rows read and the eve
 
 test('catching up many watchers yields to the event loop', async () => {
   const test = await largePuts(['a'])
-  let [told, unbroken, most] = [0, 0, 0]
+  let told = 0
+  let unbroken = 0
+  let most = 0
   const hub = hubOf(test)
   const streams = Array.from({ length: 1000 }, () =>
     hub.open({

@@ -141,7 +141,8 @@ class Scene {
     await this.#test.apply(outcome, async () => {
       // A watcher created during a paused apply receives all of its changes, and only after it commits.
       const { key, rangeEnd } = rangeOf()
-      const [startRevision, prevKv] = [this.#pauses % 4 === 0 ? 0 : 2, this.#pauses % 8 === 0]
+      const startRevision = this.#pauses % 4 === 0 ? 0 : 2
+      const prevKv = this.#pauses % 8 === 0
       const request = { key, rangeEnd, startRevision, prevKv, noPut: false, noDelete: false }
       if (this.#pauses++ % 2 === 0) this.#watch(this.#of(0), watchOf(request))
       await settle(3)

@@ -48,7 +48,8 @@ test('many watchers get nothing during the flush, and then all pending revisions
 
 test("a few watchers of another key are served directly, and another client's watcher of the same key goes first", async () => {
   const { loop, noisy, open, put } = await scene()
-  const [sameKey, otherKey] = [open('quiet', 1), open('quiet', 1, 'other')]
+  const sameKey = open('quiet', 1)
+  const otherKey = open('quiet', 1, 'other')
   put()
   put('other')
   assert.deepEqual(revisionsOf(otherKey, 0), [[3]])
@@ -59,7 +60,9 @@ test("a few watchers of another key are served directly, and another client's wa
 
 test('a flush of many revisions sends a few watchers one message each, from the revision that each needs', async () => {
   const { hub, store, open } = await scene()
-  const [busy, calm, later] = [open('quiet', 1, 'busy'), open('quiet', 1, 'calm'), open('quiet', 0)]
+  const busy = open('quiet', 1, 'busy')
+  const calm = open('quiet', 1, 'calm')
+  const later = open('quiet', 0)
   later.stream.create(watchOf({ key: 'busy', rangeEnd: '', startRevision: 4 }))
   later.take()
   for (const keys of [

@@ -41,7 +41,8 @@ test('a description has the same effect as its events, and no read sees a part o
     fc.dictionary(key, lease, { minKeys: 4 }),
     fc.array(change, { minLength: 1, maxLength: 6 }),
     async (leases, changes) => {
-      const [plain, described] = [await openWith(leases), await openWith(leases)]
+      const plain = await openWith(leases)
+      const described = await openWith(leases)
       const before = await described.store.range(rangeOf())
       const modRevision = before.revision + 1
       const live = new Map(before.kvs.map(({ key, createRevision, version }) => [key, { createRevision, version }]))

@@ -132,7 +132,8 @@ const changesAfterStop: readonly Change[] = [
   [
     'a table is overwritten, and its time is set back',
     async (at) => {
-      const [path, times] = [await newest(at, table), join(at, '..', 'times')]
+      const path = await newest(at, table)
+      const times = join(at, '..', 'times')
       execFileSync('touch', ['-r', path, times])
       await flipByte(path, (await stat(path)).ctimeMs)
       execFileSync('touch', ['-r', times, path])

@@ -117,7 +117,8 @@ export class CleanStop {
 function compare(record: StopRecord | string, files: DatabaseFiles): LastStop {
   if (typeof record === 'string') return { unproven: record }
   for (const name of new Set([...Object.keys(record.files), ...files.keys()])) {
-    const [then, now] = [record.files[name], files.get(name)?.fingerprint]
+    const then = record.files[name]
+    const now = files.get(name)?.fingerprint
     if (isSameFingerprint(then, now)) continue
     return { unproven: `${name} ${then === undefined ? 'is new' : now === undefined ? 'is missing' : 'has changed'}` }
   }

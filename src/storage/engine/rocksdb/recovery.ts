@@ -61,7 +61,8 @@ export async function recoverDatabase(directory: string): Promise<StorageError |
  * After a second interruption, that log would make the MANIFEST look like another database's, to this release and to earlier ones.
  */
 async function removeUnusedManifests(directory: string): Promise<void> {
-  const [names, current] = [await realFiles.list(directory), await readManifestName(directory)]
+  const names = await realFiles.list(directory)
+  const current = await readManifestName(directory)
   const unused = findOverriddenManifest(names, current) === undefined ? findLaterManifests(names, current) : []
   for (const name of unused) await realFiles.unlink(join(directory, name))
   if (unused.length > 0) await realFiles.syncDirectory(directory)

@@ -107,7 +107,8 @@ test("rocksdb: a state view's rows match its applied record despite concurrent w
 test('rocksdb: revisions and syncs from the write-behind buffer never cause files to be merged', async (t) => {
   await using engine = await openRocksDb(testDirectory(t), { writeBufferBytes: 1 << 20 })
   const writer = new WriteBehind(engine, 0)
-  const [batches, rows] = [40, 500]
+  const batches = 40
+  const rows = 500
   for (let batch = 1; batch <= batches; batch++) {
     const first = batch * rows
     const ops = Array.from({ length: rows }, (_, i) => laidRevision(first + i, randomBytes(1000)))

@@ -54,7 +54,8 @@ function decodeBatch(batch: Buffer): RowVersion[] | undefined {
   const rows: RowVersion[] = []
   for (const fields = new FieldReader(batch.subarray(batchHeaderBytes)); fields.bytesLeft > 0;) {
     const sequence = batch.readUIntLE(0, 6) + rows.length
-    const [type, key] = [fields.byte(), fields.lengthPrefixed()]
+    const type = fields.byte()
+    const key = fields.lengthPrefixed()
     const row = type === 0 ? { key, value: undefined, sequence } : openRow(fields.lengthPrefixed(), sequence)
     if (row === undefined) return undefined
     rows.push(row)

@@ -69,7 +69,8 @@ async function* readWithoutIndex({ name, file, bytes }: TableFile, findings: Fin
 
 /** Finds the first trailer that has the checksum of the bytes from `start`. */
 function findBlockEnd(bytes: Buffer, start: number): number | undefined {
-  let [crc, summed] = [0, start]
+  let crc = 0
+  let summed = start
   for (let at = start; at + trailerBytes <= bytes.length; at++) {
     if (bytes.readUInt8(at) > snappyCompression) continue
     crc = crc32c(bytes, crc, summed, at + 1)
@@ -86,7 +87,9 @@ function decodeBlock(block: Buffer, damagedValues: Buffer[]): { rows: RowVersion
   try {
     const entries = readEntries(block[stored.length] === snappyCompression ? decompressSnappy(stored) : stored)
     for (let key = Buffer.alloc(0); entries.bytesLeft > 0;) {
-      const [shared, rest, valueBytes] = [entries.varint(), entries.varint(), entries.varint()]
+      const shared = entries.varint()
+      const rest = entries.varint()
+      const valueBytes = entries.varint()
       key = Buffer.concat([key.subarray(0, shared), entries.bytes(rest)])
       const sealed = entries.bytes(valueBytes)
       const typeAt = key.length - keySuffixBytes

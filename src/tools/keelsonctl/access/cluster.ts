@@ -67,7 +67,8 @@ export async function checkLogins(
   const users = new Map(state.users)
   const checks = new Map<string, PasswordCheck>()
   for (const [name, { login }] of declared) {
-    const [held, password] = [users.get(name), passwords.get(name)]
+    const held = users.get(name)
+    const password = passwords.get(name)
     if (password !== undefined) checks.set(name, 'unchecked')
     if (held === undefined || !state.enabled || (password === undefined && login !== 'certificate')) continue
     const outcome = await tryLogin(client, name, password ?? '')

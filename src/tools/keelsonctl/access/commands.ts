@@ -56,10 +56,8 @@ const apply = command({
   flags,
   async run({ session, flags, args }) {
     const { plan, passwords } = await prepare(session, flags, args)
-    const [{ applyPlan }, { execute }] = [
-      await import('../../../operations/access/apply.ts'),
-      await import('./cluster.ts'),
-    ]
+    const { applyPlan } = await import('../../../operations/access/apply.ts')
+    const { execute } = await import('./cluster.ts')
     const client = await session.client()
     const { applied, failures } = await applyPlan(plan, (each) => execute(client, each, passwords))
     if (plan.setup.length > 0 && plan.changes.length === 0)
@@ -77,10 +75,8 @@ const exportAccess = command({
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf', 'table')
     if (args.length > 0) throw badArguments('access export accepts no arguments: redirect its output to a file')
-    const [{ exportDeclaration, formatDeclaration }, { readAccessState }] = [
-      await import('../../../operations/access/export.ts'),
-      await import('./cluster.ts'),
-    ]
+    const { exportDeclaration, formatDeclaration } = await import('../../../operations/access/export.ts')
+    const { readAccessState } = await import('./cluster.ts')
     const declaration = exportDeclaration(await readAccessState(await session.client(), false))
     await session.outVerbatim(formatDeclaration(declaration, session.format === 'json' ? 'json' : 'yaml'))
   },
@@ -102,10 +98,8 @@ async function prepare(
   const path = singleArgument(args, 'the command needs one argument: a file, or - for stdin')
   const { readDeclarationFile } = await import('./declaration-file.ts')
   const { declaration, passwords, reject } = await readDeclarationFile(session, path, values['password-dir'])
-  const [{ planAccess }, { checkLogins, readAccessState }] = [
-    await import('../../../operations/access/plan.ts'),
-    await import('./cluster.ts'),
-  ]
+  const { planAccess } = await import('../../../operations/access/plan.ts')
+  const { checkLogins, readAccessState } = await import('./cluster.ts')
   const client = await session.client()
   const found = await readAccessState(client, declaration.quotas.size > 0).catch((error: unknown) => {
     const needsLogin = error instanceof RequestError && error.reason === 'UserEmpty'
@@ -115,7 +109,8 @@ async function prepare(
   const plan = planAccess({ declaration, state, passwords: checks, leftovers: values.prune ? 'remove' : 'keep' })
   const withNewPassword = new Set(plan.changes.flatMap(({ commands }) => commands.map(needsPasswordOf)))
   for (const [user, password] of passwords) {
-    const [problem, warning] = [findPasswordProblem(password), findPasswordWarning(password)]
+    const problem = findPasswordProblem(password)
+    const warning = findPasswordWarning(password)
     if (problem !== undefined && withNewPassword.has(user)) throw reject(user, `the password ${problem}`)
     if (warning !== undefined) session.printStderr(`Warning: the password of user ${formatName(user)} ${warning}`)
   }

@@ -28,7 +28,8 @@ ${archiveHelp}`,
         throw interrupt.signal.aborted ? new Failure(interrupt.exitCode, 'interrupted', { cause }) : cause
       },
     )
-    const [time, file] = [formatTime(timeMs), archive.location + base]
+    const time = formatTime(timeMs)
+    const file = archive.location + base
     await session.print({
       simple: () => [`Generation ${generation} begins at revision ${revision}, ${time}, with ${file}\n`],
       json: () => ({ generation, revision, time, file }),

@@ -48,7 +48,8 @@ ${archiveHelp}`,
       })
       return readArchivedKeys(archive, point, prefix, digestContent)
     }
-    const [before, after] = [await read(points[0]), await read(points[1])]
+    const before = await read(points[0])
+    const after = await read(points[1])
     const changes = [...new Set([...before.keys.keys(), ...after.keys.keys()])]
       .filter((key) => before.keys.get(key) !== after.keys.get(key))
       .sort()

@@ -35,7 +35,8 @@ ${archiveHelp}`,
     const since = given.has('since') ? parsePoint('since', flags.since) : {}
     const until = given.has('until') ? parsePoint('until', flags.until) : {}
     if ((since.revision ?? 0) > (until.revision ?? Infinity) || (since.timeMs ?? 0) > (until.timeMs ?? Infinity)) {
-      const [from, to] = [JSON.stringify(flags.since), JSON.stringify(flags.until)]
+      const from = JSON.stringify(flags.since)
+      const to = JSON.stringify(flags.until)
       throw badArguments(`--since ${from} is after --until ${to}: give the earlier point as --since`)
     }
     const prefix = parseKeyArgument(flags.prefix)
@@ -58,7 +59,8 @@ ${archiveHelp}`,
 })
 
 function formatChange(session: Session, { revision, timeMs, isTimeUncertain, isDelete, key }: KeyChange): string {
-  const [time, action] = [formatTime(timeMs), isDelete ? 'DELETE' : 'PUT']
+  const time = formatTime(timeMs)
+  const action = isDelete ? 'DELETE' : 'PUT'
   if (session.format === 'json')
     return `${formatJson({ revision, time, time_uncertain: isTimeUncertain, action, key: keyToBytes(key) })}\n`
   return `${revision}\t${isTimeUncertain ? '~' : ''}${time}\t${action}\t${formatKeyOrValue(session, key)}\n`

@@ -60,7 +60,8 @@ export class ConsoleProxy implements Disposable {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { pathname, search } = new URL(request.url ?? '', 'http://localhost')
-    const [given, wanted] = [Buffer.from(pathname.slice(0, this.#prefix.length)), Buffer.from(this.#prefix)]
+    const given = Buffer.from(pathname.slice(0, this.#prefix.length))
+    const wanted = Buffer.from(this.#prefix)
     const path =
       given.length === wanted.length && timingSafeEqual(given, wanted) ? pathname.slice(wanted.length - 1) : ''
     if (path === '/') {

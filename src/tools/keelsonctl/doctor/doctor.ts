@@ -62,7 +62,8 @@ async function checkMembers(
   const timeoutMs = globals['command-timeout']
   const access = await session.access()
   const client = await session.client()
-  const [{ credentials }, endpoints] = [await session.clientOptions(), await session.endpoints()]
+  const { credentials } = await session.clientOptions()
+  const endpoints = await session.endpoints()
   const stalled = await diagnoseStalledLogin(client, { credentials, endpoints, access, timeoutMs })
   if (stalled !== undefined) return stalled
   const observer = new ClusterObserver(client, endpoints, { access, timeoutMs, asksPeers: true })

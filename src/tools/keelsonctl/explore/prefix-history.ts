@@ -52,7 +52,9 @@ async function listKeys(
   if (keys.length === count) return keys
   const timeoutMs = Math.ceil(session.globals['command-timeout'])
   const watch = (await session.client()).watch(keyToBytes(commonPrefix), {
-    ...{ prefix: true, startRevision: revision, fragment: true },
+    prefix: true,
+    startRevision: revision,
+    fragment: true,
     without: deletesOnly ? 'puts' : undefined,
     signal: timeoutMs > 0 ? AbortSignal.timeout(timeoutMs) : undefined,
   })

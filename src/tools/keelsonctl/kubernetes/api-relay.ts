@@ -86,7 +86,8 @@ export class ApiRelay implements Disposable {
   async #forward({ url = '', method, headers: all }: IncomingMessage): Promise<IncomingMessage> {
     // `stream` would turn a 304 into an error, whose content type kubectl would then apply to its cached discovery document.
     const { host: _, 'if-none-match': __, ...headers } = all
-    const [given, wanted] = [Buffer.from(url.slice(0, this.#prefix.length + 1)), Buffer.from(`${this.#prefix}/`)]
+    const given = Buffer.from(url.slice(0, this.#prefix.length + 1))
+    const wanted = Buffer.from(`${this.#prefix}/`)
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) throw new ApiError(404, 'not found')
     return this.#server.stream(url.slice(this.#prefix.length), { method, headers })
   }

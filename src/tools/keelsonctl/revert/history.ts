@@ -65,8 +65,12 @@ class HistoryRevert {
     this.#argument = argument
     this.#flags = flags
     this.#request = {
-      ...{ key: parseKeyArgument(argument), prefix: !flags.exact, revision, batched: true },
-      ...{ dropEndedLeases: flags['drop-ended-leases'], includeLeased: flags['include-leased'] },
+      key: parseKeyArgument(argument),
+      prefix: !flags.exact,
+      revision,
+      batched: true,
+      dropEndedLeases: flags['drop-ended-leases'],
+      includeLeased: flags['include-leased'],
     }
     this.#copies = new RevertCopies(session, this.#request)
   }
@@ -127,7 +131,9 @@ class HistoryRevert {
   }
 
   async #plan(): Promise<RevertPlan> {
-    const [session, flags, { key }] = [this.#session, this.#flags, this.#request]
+    const session = this.#session
+    const flags = this.#flags
+    const { key } = this.#request
     const bytesMax = session.environment[memberPod.urlVariable] ? memberMemoryShare * process.constrainedMemory() : 0
     const oldKeys = this.#copy === undefined ? await this.#readHistory() : readCopy(this.#copy)
     const plan = await planRevert(session, key, oldKeys, flags, (bytes) => {
@@ -170,7 +176,8 @@ class HistoryRevert {
   /** Returns the refusal if the writes could compact the revision. The preview of the last batch tells. */
   async #forecast(first: EditResponse): Promise<string | undefined> {
     using progress = showProgress({ label: 'checking', unit: 'keys' })
-    let [last, largestBytes] = [first, 0]
+    let last = first
+    let largestBytes = 0
     for (;;) {
       for (const { key, afterBytes } of last.changes) largestBytes = Math.max(largestBytes, key.length + afterBytes)
       progress.add(last.changes.length)
@@ -178,9 +185,14 @@ class HistoryRevert {
       last = await this.#preview({ from: last.next, earlierGrowth: last.growth })
     }
     const endangered = {
-      ...{ key: this.#argument, isPrefix: this.#request.prefix, revision: this.#request.revision, largestBytes },
-      ...{ dropsEndedLeases: this.#flags['drop-ended-leases'], includesLeased: this.#flags['include-leased'] },
-      ...{ currentRevision: last.header?.revision ?? 0, isNamespaced: last.isNamespaced },
+      key: this.#argument,
+      isPrefix: this.#request.prefix,
+      revision: this.#request.revision,
+      largestBytes,
+      dropsEndedLeases: this.#flags['drop-ended-leases'],
+      includesLeased: this.#flags['include-leased'],
+      currentRevision: last.header?.revision ?? 0,
+      isNamespaced: last.isNamespaced,
     }
     if (last.hazard === '') return undefined
     return describeRevertHazard(endangered, last.hazard, this.#session.connectionFlags())

@@ -84,7 +84,8 @@ export async function planRevert(
   const writes = preview.changes
     .filter(({ action }) => action !== ChangeAction.SKIP)
     .map((change, i) => {
-      const [compare, op] = [txn.compare[i], txn.success[i]]
+      const compare = txn.compare[i]
+      const op = txn.success[i]
       assert(compare?.key === change.key && op !== undefined, 'each change has its part of the transaction', i)
       return { change, compare, op }
     })

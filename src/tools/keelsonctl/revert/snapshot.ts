@@ -26,7 +26,8 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
     await file.verify()
     await using database = await openSnapshotDatabase(file)
     const memberIds = (await readBucket(database.bolt, 'members')).map(({ key }) => key.toString())
-    const [first, last] = [Math.max(1, database.compactRevision), await database.revision()]
+    const first = Math.max(1, database.compactRevision)
+    const last = await database.revision()
     const revision = flags['to-revision'] || last
     if (revision < first || revision > last)
       throw badArguments(`--to-revision is ${revision}, but ${name} holds the revisions ${first} to ${last}`)

@@ -106,7 +106,8 @@ async function check(candidate: Candidate, session: Session, signal: AbortSignal
 /** A learner rejects every linearizable call, but its readiness check performs such a read. */
 async function checkLearner(candidate: Candidate, session: Session, signal: AbortSignal): Promise<Error | undefined> {
   const timeoutMs = getTimeoutMs(session)
-  const [access, untilMs] = [await session.access(), performance.now() + timeoutMs]
+  const access = await session.access()
+  const untilMs = performance.now() + timeoutMs
   for (;;) {
     const probe = httpGet(candidate.endpoint, '/readyz/linearizable_read', access, timeoutMs)
     const response = await abortable(probe, signal).catch((error: Error) => {

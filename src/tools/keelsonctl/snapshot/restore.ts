@@ -168,7 +168,8 @@ function describeDefaultSkip(skipped: number, revision: number): string {
 
 /** Returns a note if the snapshot has history, and its cluster may have removed history to fit. */
 async function describeHistory(database: EtcdDatabase): Promise<string | undefined> {
-  const [first, last] = [Math.max(1, database.compactRevision), await database.revision()]
+  const first = Math.max(1, database.compactRevision)
+  const last = await database.revision()
   const origin = (await database.origin()) ?? adoptedOrigin
   const settings = listVoterSettings(origin)
   if (first >= last || !(wasIfNewActive(origin) || settings.includes('always'))) return undefined

@@ -138,7 +138,8 @@ function getRole({ member, status }: MemberView, leader: bigint): MemberStats['r
 /** Returns a function that computes a counter's rate, or undefined if that is unknown, such as after a restart. */
 function rateBetween(before: MetricsText | undefined, now: MetricsText | undefined, seconds: number) {
   return (name: string): number | undefined => {
-    const [from, to] = [before?.sum(name), now?.sum(name)]
+    const from = before?.sum(name)
+    const to = now?.sum(name)
     if (from === undefined || to === undefined || seconds <= 0 || to < from) return undefined
     return (to - from) / seconds
   }

@@ -52,7 +52,8 @@ async function drawFrames(observer: ClusterObserver, first: ClusterView, interva
   const colour = (process.env['NO_COLOR'] ?? '') === ''
   let frame = buildFrame(first, undefined)
   for (let before = first; ;) {
-    const [now, time] = [frame, timeOfDay()]
+    const now = frame
+    const time = timeOfDay()
     screen.draw((columns) => [...renderFrame(now, time, { columns, colour }), '', "press 'q' to quit"])
     await sleep(realClock, intervalMs, stopSignal)
     // Quit immediately, without waiting for an unreachable member.

@@ -62,7 +62,8 @@ async function open(t: TestContext, targets: readonly Target[]) {
 }
 
 test('connections are distributed round robin, with all data and half-closes forwarded', async (t) => {
-  const [a, b] = [await listener(t, 'a'), await listener(t, 'b')]
+  const a = await listener(t, 'a')
+  const b = await listener(t, 'b')
   const { say } = await open(t, [a.target, b.target])
   assert.equal(await say('1'), 'a:1')
   const long = 'x'.repeat(1_000_000)
@@ -71,7 +72,8 @@ test('connections are distributed round robin, with all data and half-closes for
 })
 
 test('an unreachable endpoint is deactivated, probed again and then reactivated', async (t) => {
-  const [a, b] = [await listener(t, 'a'), await listener(t, 'b')]
+  const a = await listener(t, 'a')
+  const b = await listener(t, 'b')
   const { say, timers, lines, nextLine } = await open(t, [a.target, b.target])
   await a.close()
   assert.deepEqual([await say('1'), await say('2'), await say('3')], ['b:1', 'b:2', 'b:3'])

@@ -68,7 +68,8 @@ function proxyOf(member: FakeMember, prefix = '') {
 test('watchers of the same range share one upstream watch, and each keeps its own options and id', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [a, b] = [proxy.open(), proxy.open()]
+  const a = proxy.open()
+  const b = proxy.open()
   a.create({ key: 'k' })
   assert.deepEqual([(await a.next()).created, member.revision], [true, 1])
   member.put('k')
@@ -93,7 +94,8 @@ test('a watcher from an old revision catches up separately, then joins the share
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
   for (let i = 0; i < 3; i++) member.put('k')
-  const [now, past] = [proxy.open(), proxy.open()]
+  const now = proxy.open()
+  const past = proxy.open()
   now.create({ key: 'k' })
   await now.next()
   await member.until(() => member.watches.size === 1)
@@ -123,7 +125,9 @@ test('a watch resumes without losing events when its member goes away', async ()
 test('a compaction that overtakes a shared watch cancels only the watchers that need a compacted revision', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [old, atCompaction, recent] = [proxy.open(), proxy.open(), proxy.open()]
+  const old = proxy.open()
+  const atCompaction = proxy.open()
+  const recent = proxy.open()
   old.create({ key: 'k' })
   await old.next()
   old.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
@@ -145,7 +149,8 @@ test('a compaction that overtakes a shared watch cancels only the watchers that 
 test('only clients with the same token share a watch, so a rejected token affects no other', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [first, second] = [proxy.open({ token: 'one' }), proxy.open({ token: 'two' })]
+  const first = proxy.open({ token: 'one' })
+  const second = proxy.open({ token: 'two' })
   for (const client of [first, second]) {
     client.create({ key: 'k' })
     await client.next()
@@ -166,7 +171,8 @@ test('only clients with the same token share a watch, so a rejected token affect
 test('a client with a rejected token cannot join a shared watch', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [first, second] = [proxy.open({ token: 'one' }), proxy.open({ token: 'two' })]
+  const first = proxy.open({ token: 'one' })
+  const second = proxy.open({ token: 'two' })
   first.create({ key: 'k' })
   await first.next()
   member.invalidTokens.add('two')
@@ -178,7 +184,8 @@ test('a client with a rejected token cannot join a shared watch', async () => {
 test('a client that stops reading blocks no other client and misses no events', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [slow, quick] = [proxy.open(), proxy.open()]
+  const slow = proxy.open()
+  const quick = proxy.open()
   for (const client of [slow, quick]) {
     client.create({ key: 'k' })
     await client.next()
@@ -222,7 +229,9 @@ test('a watcher keeps its future start revision when its watch reconnects and me
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
   for (let i = 0; i < 3; i++) member.put('k')
-  const [now, future, past] = [proxy.open(), proxy.open(), proxy.open()]
+  const now = proxy.open()
+  const future = proxy.open()
+  const past = proxy.open()
   now.create({ key: 'k' })
   await now.next()
   await member.until(() => member.watches.size === 1)
@@ -252,7 +261,8 @@ test('a watcher keeps its future start revision when its watch reconnects and me
 test('a progress request gets no response while a watcher waits for a future revision', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
-  const [waiting, other] = [proxy.open(), proxy.open()]
+  const waiting = proxy.open()
+  const other = proxy.open()
   for (const client of [waiting, other]) {
     client.create({ key: 'k' })
     await client.next()
@@ -293,7 +303,8 @@ test('a late response to a progress request does not overtake the events of a ne
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)
   member.put('b')
-  const [client, other] = [proxy.open(), proxy.open()]
+  const client = proxy.open()
+  const other = proxy.open()
   for (const each of [client, other]) {
     each.create({ key: 'a' })
     await each.next()

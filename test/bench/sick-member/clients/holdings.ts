@@ -54,7 +54,8 @@ export function trackLease(key: string, task: Task): Holding {
     inspect: async (store) => {
       if (task.end !== undefined) return lost(task, 'given up')
       const response = await store.call(methods.leaseTimeToLive, { id })
-      const [ttl, term] = [Number(response.ttl), Number(response.header?.raftTerm)]
+      const ttl = Number(response.ttl)
+      const term = Number(response.header?.raftTerm)
       if (ttl < 0) return { ...lost(task, 'expired'), isSettled: true }
       // A new leader also raises the remaining time.
       isRenewed ||= term === previous?.term && ttl > previous.ttl

@@ -35,7 +35,8 @@ function select(flag: string, text: string | undefined, known: readonly string[]
 }
 
 export function parseOptions(args: string[]) {
-  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
+  const text = { type: 'string' } as const
+  const flag = { type: 'boolean' } as const
   const lists = { faults: text, seconds: text, servers: text, clients: text }
   const options = { ...lists, jobs: text, save: text, judge: text, logs: text, errors: flag, 'no-repeat': flag }
   const { values } = parseArgs({ args, options })

@@ -72,14 +72,17 @@ test('in a long fault of one member, a Go client with an alternative fails no la
 })
 
 test('after a repeat, a finding stands only if both runs have it against both runs of etcd', () => {
-  const [lost, kept] = [withLock('lost'), withLock('kept')]
+  const lost = withLock('lost')
+  const kept = withLock('kept')
   assert.deepEqual(topics([lost, lost], [kept, kept]), ['lock'])
   assert.deepEqual(topics([lost, run(failing(3))], [kept, kept]), [])
   assert.deepEqual(topics([lost, lost], [kept, lost]), [])
 })
 
 test('a new run replaces the saved runs of its server and situation, and a repeat joins it', () => {
-  const [old, first, repeat] = [run(failing(1)), run(failing(2)), run({}, { isRepeat: true })]
+  const old = run(failing(1))
+  const first = run(failing(2))
+  const repeat = run({}, { isRepeat: true })
   const unrelated = [{ server: 'etcd' }, { seconds: 4 }, { fault: 'all-links' }].map((changes) => run({}, changes))
   const latest = (...saved: Outcome[]) =>
     latestRuns([...saved, ...unrelated], 'build', { fault: diskPause, seconds: 40 })

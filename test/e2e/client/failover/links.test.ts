@@ -74,7 +74,8 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
       send({})
       end()
     })
-    const [mute, other] = [await startMember(t, reads, events, localOnly), await startMember(t, reads, events)]
+    const mute = await startMember(t, reads, events, localOnly)
+    const other = await startMember(t, reads, events)
     const client = await connect(t, [mute.endpoint, other.endpoint])
     for await (const _ of client.watch('k')) if (other.count(WatchService.methods.watch) > 0) break
   })
@@ -117,7 +118,8 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
 
   test('a write to a silent member is reported and not repeated, and the next write goes elsewhere', async (t) => {
     const writes = unaryHandler(put, () => ({}))
-    const [silent, other] = [await startMember(t, reads, writes), await startMember(t, reads, writes)]
+    const silent = await startMember(t, reads, writes)
+    const other = await startMember(t, reads, writes)
     const client = await connect(t, [silent.endpoint, other.endpoint], { requestTimeoutMs: 0 })
     silent.proxy.hold('both')
     await assert.rejects(client.put('k', 'v'), /does not respond/)
@@ -142,7 +144,8 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
       throw new RequestError('NoLeader')
     }
     const startLeaderless = () => startMember(t, reads, unaryHandler(put, reject), unaryHandler(memberList, reject))
-    const [first, second] = [await startLeaderless(), await startLeaderless()]
+    const first = await startLeaderless()
+    const second = await startLeaderless()
     const client = await connect(t, [first.endpoint, second.endpoint])
     await assert.rejects(client.put('k', 'v', { requireLeader: true }), { reason: 'NoLeader' })
     await client.get('k', { serializable: true })
@@ -189,7 +192,8 @@ describe('links', { concurrency: true, timeout: 180_000 }, () => {
         () =>
           send({ created: true }),
     )
-    const [removed, added] = [await startMember(t, reads, watches), await startMember(t, watches)]
+    const removed = await startMember(t, reads, watches)
+    const added = await startMember(t, watches)
     const client = await connect(t, [removed.endpoint])
     const batches = client.watch('k').wire()
     await batches.next()

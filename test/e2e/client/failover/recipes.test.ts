@@ -90,7 +90,8 @@ test('keys without a lease under the name of a lock or an election are ignored',
   assert.equal(await client.election('job').leader(), undefined)
   const leaders = client.election('job').observe()
   const observed = leaders.next()
-  const [first, second] = [await client.session({ ttlSeconds }), await client.session({ ttlSeconds })]
+  const first = await client.session({ ttlSeconds })
+  const second = await client.session({ ttlSeconds })
   await client.put('job/before', '')
   const leadership = await first.election('job').campaign('first')
   assert.equal(String((await observed).value?.kv.value), 'first')
@@ -145,7 +146,9 @@ test('a watch fails and an observer starts again when the cluster returns with a
 })
 
 test('calls share one login each time the token expires, and so does an idle watch', limit, async () => {
-  let [logins, validToken, watches] = [0, '', 0]
+  let logins = 0
+  let validToken = ''
+  let watches = 0
   let breakWatch = (): void => {}
   await using server = await FakeServer.start(
     unaryHandler(AuthService.methods.authenticate, () => {

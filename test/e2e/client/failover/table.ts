@@ -95,7 +95,8 @@ async function checkColumn(t: TestContext, start: StartCluster, column: Column):
 
   const leader = await cluster.leader()
   const indexes = { leader, follower: (leader + 1) % 3 }
-  const [used, failed] = [indexes[column.used], indexes[column.failed]]
+  const used = indexes[column.used]
+  const failed = indexes[column.failed]
   const endpointOf = (index: number): string => defined(cluster.endpoints[index % 3], 'there are three members')
   const endpoints = [used, used + 1, used + 2].map(endpointOf)
   const addressOf = (index: number) => ({ host: '127.0.0.1', port: Number(endpointOf(index).split(':').at(-1)) })

@@ -116,7 +116,8 @@ export class History {
       type === EventType.PUT && kv && inRange(range, kv.key) ? [kv] : [],
     )
     const read = kvs.filter(({ key, modRevision }) => modRevision > gap || newest.has(key))
-    const [wanted, found] = [watched.map(rowOf), read.map(rowOf)]
+    const wanted = watched.map(rowOf)
+    const found = read.map(rowOf)
     const differences = [
       ...wanted.filter((row) => !found.includes(row)).map((row) => `lacks ${row}`),
       ...found.filter((row) => !wanted.includes(row)).map((row) => `has ${row}`),

@@ -13,7 +13,8 @@ export async function flood({ world, random, target, note }: FaultContext): Prom
   const put = async (i: number): Promise<void> => {
     await client.pause(withinMs)
     const at = random.chance(0.7) ? target : random.pick(world.machines)
-    const [key, value] = [`churn/${random.below(40)}`, `${name}.${i}`.padEnd(random.below(500), '.')]
+    const key = `churn/${random.below(40)}`
+    const value = `${name}.${i}`.padEnd(random.below(500), '.')
     const answer = await catchCallFailed(client.call(kv.put, { key, value: Buffer.from(value) }, { at }))
     if (!(answer instanceof CallFailed)) world.journal.acknowledge(answer.header?.revision ?? 0, [{ key, value }])
     else if (answer.message === errorTable.TooManyRequests.text) {

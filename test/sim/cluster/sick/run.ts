@@ -68,7 +68,8 @@ class Run {
     const connect = (): GoClient => new GoClient(world, [target, ...others])
     const { id } = await this.#inspector.call(lease.leaseGrant, { ttl: (2 * detectionMs) / 1000 })
     void connect().keepAlive(id)
-    const [plain, withLeader] = [this.#watch(connect(), false), this.#watch(connect(), true)]
+    const plain = this.#watch(connect(), false)
+    const withLeader = this.#watch(connect(), true)
     this.#load(connect())
     this.#mayFail = true
     await outside.sleep(500)

@@ -143,7 +143,9 @@ export const stories: Readonly<Record<StoryName, (story: Story) => Promise<void>
 
   'quiet watches outlive compactions before and during a long fault': async (story) => {
     const go = { isGoClient: true }
-    const [other, compacted, notified] = [story.watch({}), story.watch(go), story.watch(go, true)]
+    const other = story.watch({})
+    const compacted = story.watch(go)
+    const notified = story.watch(go, true)
     await story.sleep(1)
     await story.compact()
     await story.sleep(1)

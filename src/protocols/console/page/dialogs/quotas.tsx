@@ -90,7 +90,8 @@ async function setQuota(prefix: Base64, limits: Limits): Promise<string> {
 
 export function NewQuota() {
   const work = async (fields: FormValues) => {
-    const [prefix, limits] = [btoa(parseEscaped(fields('prefix'))), readLimits(fields)]
+    const prefix = btoa(parseEscaped(fields('prefix')))
+    const limits = readLimits(fields)
     const quota = await findQuota(prefix)
     if (quota === undefined || areEqual(quota.limits, limits)) return setQuota(prefix, limits)
     return <ChangeQuota quota={quota} entered={limits} />

@@ -13,7 +13,8 @@ import { SelectionText } from './selection.tsx'
 const accesses = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' } as const
 
 export function PermissionText({ permission }: { permission: Permission }) {
-  const [from, end] = [decodeBase64(permission.key), decodeBase64(permission.range_end)]
+  const from = decodeBase64(permission.key)
+  const end = decodeBase64(permission.range_end)
   const key = from === openEnd && end === openEnd ? '' : from
   return (
     <span>
@@ -53,7 +54,8 @@ function passwordOf(fields: FormValues): string {
 
 export function AddUser() {
   const work = async (fields: FormValues) => {
-    const [name, password] = [fields('name'), passwordOf(fields)]
+    const name = fields('name')
+    const password = passwordOf(fields)
     const request = { name, password, options: { no_password: password === '' } }
     await writeAndConfirm('auth/user/add', request, () => hasUser(name))
     return password === '' ? 'Added the user, without a password.' : 'Added the user.'

@@ -19,7 +19,9 @@ function decodeFloat(bytes: Bytes): number {
   const view = new DataView(toUint8Array(bytes).buffer)
   if (bytes.length > 2) return bytes.length === 4 ? view.getFloat32(0) : view.getFloat64(0)
   const bits = view.getUint16(0)
-  const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023]
+  const sign = bits >> 15 ? -1 : 1
+  const exponent = (bits >> 10) & 31
+  const fraction = bits & 1023
   if (exponent === 31) return fraction === 0 ? sign * Infinity : Number.NaN
   return sign * (exponent === 0 ? fraction * 2 ** -24 : (1024 + fraction) * 2 ** (exponent - 25))
 }
@@ -43,7 +45,8 @@ export function decodeCbor(value: Bytes): unknown {
   }
   const readItem = (depth: number, formatBytes: (bytes: Bytes) => string = displayText): unknown => {
     const head = take(1).charCodeAt(0)
-    const [type, info] = [head >> 5, head & 31]
+    const type = head >> 5
+    const info = head & 31
     if (depth > maxDepth || (info > 27 && info !== indefiniteLength)) fail()
     const extra = info >= 24 && info <= 27 ? take(2 ** (info - 24)) : ''
     const number =

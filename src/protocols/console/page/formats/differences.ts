@@ -30,7 +30,8 @@ export function differs({ left, right }: DiffRow): boolean {
 }
 
 export function sideBySide(before: string, after: string): DiffRow[] {
-  const [left, right] = [linesOf(before), linesOf(after)]
+  const left = linesOf(before)
+  const right = linesOf(after)
   const changes = diffArrays(left, right, { comparator: (a, b) => a.text === b.text, maxEditLength: lineEditsMax })
   const rows: DiffRow[] = []
   const pair = (lefts: readonly DiffLine[], rights: readonly DiffLine[]) => {

@@ -88,7 +88,8 @@ export function tryDecodeKubernetes(value: Bytes): DecodedFields | undefined {
   const fields = typeof raw === 'string' ? tryReadFields(raw) : undefined
   if (fields === undefined) return undefined
   const typeMeta = partsOf(envelope.get(1))
-  const [apiVersion, kind] = [textOf(typeMeta.get(1)), textOf(typeMeta.get(2))]
+  const apiVersion = textOf(typeMeta.get(1))
+  const kind = textOf(typeMeta.get(2))
   const [version, group = 'core'] = apiVersion.split('/').reverse()
   const schema = kubernetesFields[`${group.split('.')[0]}.${version}.${kind}`] ?? anyObject
   return new Map([['apiVersion', apiVersion], ['kind', kind], ...decodeMessage(fields, schema, 0)])

@@ -56,7 +56,8 @@ function Identity(client: ClientInfo) {
 
 /** Each prefix links to `screen`. */
 function Rates({ traffic = {}, seconds, screen }: { traffic: Traffic | undefined; seconds: number; screen: string }) {
-  const [requests, bytes] = [int64ToNumber(traffic.requests), int64ToNumber(traffic.bytes)]
+  const requests = int64ToNumber(traffic.requests)
+  const bytes = int64ToNumber(traffic.bytes)
   const scanned = int64ToNumber(traffic.keys_scanned)
   if (requests + bytes + scanned === 0) return <>–</>
   return (

@@ -83,7 +83,8 @@ export function Problems({
 
 export function Findings({ findings, members }: ClusterUpdate) {
   const all = (severity: ClusterFinding['severity']) => findings.filter((one) => one.severity === severity)
-  const [passed, notes] = [all('ok'), all('note')]
+  const passed = all('ok')
+  const notes = all('note')
   return (
     <section class="findings" aria-label="Findings">
       <Problems findings={findings} linked={members} />

@@ -19,7 +19,8 @@ const nearlyFullShare = 0.8
 
 function Usage(props: { used: Int64 | undefined; limit: Int64 | undefined; format: (value: number) => string }) {
   const { format } = props
-  const [used, limit] = [int64ToNumber(props.used), int64ToNumber(props.limit)]
+  const used = int64ToNumber(props.used)
+  const limit = int64ToNumber(props.limit)
   if (limit === 0) return <span>{format(used)}, no limit</span>
   return (
     <div>

@@ -62,12 +62,10 @@ export function describeHazard(batches: readonly Batch[]): string | undefined {
   const { key, prefix = false, revision, drop_ended_leases = false, include_leased = false, undo } = edit.revert
   const revert = {
     key: new TextDecoder().decode(toUint8Array(decodeBase64(key))),
-    ...{
-      isPrefix: prefix,
-      revision: Number(revision),
-      dropsEndedLeases: drop_ended_leases,
-      includesLeased: include_leased,
-    },
+    isPrefix: prefix,
+    revision: Number(revision),
+    dropsEndedLeases: drop_ended_leases,
+    includesLeased: include_leased,
     largestBytes: batches
       .flatMap(sizeChanges)
       .reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),

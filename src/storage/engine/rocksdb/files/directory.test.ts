@@ -9,7 +9,8 @@ import { findOverriddenManifest } from './directory.ts'
 import { readManifestName } from './manifest.ts'
 
 test('an older copy over a database is found, even if that database has not flushed since it was opened', async (t) => {
-  const [directory, copy] = [testDirectory(t), testDirectory(t)]
+  const directory = testDirectory(t)
+  const copy = testDirectory(t)
   const open = async () => (await openRocksDb(directory)).close()
   await open()
   await cp(directory, copy, { recursive: true })

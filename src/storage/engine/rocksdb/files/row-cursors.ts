@@ -127,7 +127,8 @@ export class LogCursor implements WriteCursor {
     this.#changes = changes
     this.#firstSequence = firstSequence
     this.#starts = new Uint32Array(count)
-    const [keyStarts, keyEnds] = [new Uint32Array(count), new Uint32Array(count)]
+    const keyStarts = new Uint32Array(count)
+    const keyEnds = new Uint32Array(count)
     const reader = new FieldReader(changes)
     for (let i = 0; i < count; i++) {
       this.#starts[i] = changes.length - reader.bytesLeft

@@ -177,7 +177,8 @@ export async function readDataHandles(file: ReadableFile, bytes: number): Promis
 function* decodeMetaIndex(block: Buffer): Generator<Handle> {
   for (const entries = readEntries(block); entries.bytesLeft > 0;) {
     entries.varint()
-    const [keyBytes, valueBytes] = [entries.varint(), entries.varint()]
+    const keyBytes = entries.varint()
+    const valueBytes = entries.varint()
     entries.bytes(keyBytes)
     yield readHandle(new FieldReader(entries.bytes(valueBytes)))
   }

@@ -20,7 +20,8 @@ import {
 /** Prints what it can read, and then fails if a part could not be read. */
 export async function printBackups(site: Site): Promise<void> {
   const { session, signal } = site
-  const [snapshotTarget, archiveTarget] = [await findSnapshotTarget(site), await findArchiveTarget(site)]
+  const snapshotTarget = await findSnapshotTarget(site)
+  const archiveTarget = await findArchiveTarget(site)
   const problems: string[] = []
   async function read<T>(
     target: BackupTarget | undefined,

@@ -50,7 +50,8 @@ export interface CleanupPlan {
 type Verdicts<T> = (readonly [T, string | undefined])[]
 
 export function planCleanup(facts: CleanupFacts): CleanupPlan {
-  const [kept, backups] = [judgeKept(facts), judgeBackups(facts)]
+  const kept = judgeKept(facts)
+  const backups = judgeBackups(facts)
   const deleted = <T>(verdicts: Verdicts<T>): T[] =>
     verdicts.flatMap(([item, reason]) => (reason === undefined ? [item] : []))
   const staying = [...kept, ...backups].flatMap(([item, reason]) =>

@@ -67,8 +67,15 @@ const memberSettings = object({
 })
 
 const origin = object({
-  ...{ id: string, kind: string, timeMs: number, clusterId: string, source: string, sourceRevision: count },
-  ...{ version: count, index: count, starts: list(object({ index: count, nonce: string })) },
+  id: string,
+  kind: string,
+  timeMs: number,
+  clusterId: string,
+  source: string,
+  sourceRevision: count,
+  version: count,
+  index: count,
+  starts: list(object({ index: count, nonce: string })),
   predecessors: list(object({ id: string, revision: count, timeMs: number, isSource: boolean, start: string })),
   isFoundedEmpty: boolean,
   inheritsIfNew: boolean,
