@@ -46,18 +46,17 @@ export function loadBcrypt(onFallback: (error: unknown) => void, load = requireN
   }
 }
 
-/** Returns NaN for a hash without a cost. */
-function readCost(job: BcryptJob): number {
-  return job.kind === 'hash' ? job.cost : Number(readCostField(job.hash))
-}
-
-/** A hash has the form `$2b$COST$...`. */
-function readCost(hash: string): number {
+/** A hash has the form `$2b$COST$...`. Returns NaN if it has no cost. */
+function readHashCost(hash: string): number {
   return Number(hash.split('$')[2])
 }
 
+function readCost(job: BcryptJob): number {
+  return job.kind === 'hash' ? job.cost : readHashCost(job.hash)
+}
+
 export function hasLowerCost(hash: string, other: string): boolean {
-  return readCost(hash) < readCost(other)
+  return readHashCost(hash) < readHashCost(other)
 }
 
 class BcryptWorkers implements Bcrypt {
