@@ -58,7 +58,7 @@ function testsBelow(place: string): string[] {
 
 /** The stages whose tests run. */
 function selectStages(): string[] {
-  const withTests = Object.keys(stages).filter((name) => stages[name]?.tests !== undefined)
+  const withTests = Object.keys(stages).filter((name) => stages[name]?.directories !== undefined)
   const named = process.argv.flatMap((word) => /^--stage=(.*)/.exec(word)?.[1]?.split(',') ?? [])
   const unknown = named.find((name) => !withTests.includes(name))
   if (unknown !== undefined) {

@@ -1,4 +1,4 @@
-# promtool test rules keelson.rules.test.yaml; test/deploy/prometheus.test.ts runs it. Each group is one situation, and says
+# promtool test rules keelson.rules.test.yaml; test/deploy/prometheus.chart.test.ts runs it. Each group is one situation, and says
 # all alerts that fire in it, so that one that is too eager shows as well as one that sleeps.
 rule_files: [keelson.rules.yaml]
 evaluation_interval: 1m

@@ -126,7 +126,7 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
     'mount --bind "$0/opt/keelson/dist/native" "$0/mnt/dist/native"',
     'exec unshare --root="$0" --wd=/mnt env -i PATH=/usr/local/bin:/usr/bin node --test --test-concurrency=2 "$2"',
   ]
-  const engineTests = 'src/storage/engine/**/!(faults).test.ts'
+  const engineTests = 'src/storage/engine/**/!(faults.e2e).test.ts'
   const { status, stdout } = await runCommand(
     'unshare',
     ['--mount', 'sh', '-ec', script.join('\n'), root, projectRoot, engineTests],

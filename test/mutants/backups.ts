@@ -79,7 +79,7 @@ export const backupMutants: readonly Mutant[] = [
   ...mutate(
     'operations/archive/archive.ts',
     { 'a shortened listing is trusted': ['await confirmEnd(highest)', 'true'] },
-    'src/operations/archive/s3-archive.test.ts',
+    'src/operations/archive/s3-archive.integration.test.ts',
   ),
   ...mutate('operations/retention/room-plan.ts', {
     'the newest snapshots make room': ['continued.slice(0, -olderSnapshotsMin)', 'continued'],

@@ -56,7 +56,7 @@ export const mutants: readonly Mutant[] = [
       'a run mixes new and old keys': [' && run.hasPrevious === hasPrevious', ''],
       'every watcher gets previous values': ['watcher.prevKv && isKept', 'isKept'],
     },
-    'src/protocols/api/responses/event-transfer.test.ts',
+    'src/protocols/api/responses/event-transfer.integration.test.ts',
   ),
   ...mutate('operations/retention/retention.ts', {
     'a deletion follows a partial comparison': ['mayDelete ? undefined : countedRows', 'countedRows'],
@@ -79,7 +79,7 @@ export const mutants: readonly Mutant[] = [
   ...mutate(
     'storage/engine/rocksdb/rocksdb.ts',
     { 'a copy lacks the writes of a lost log': ['this.liveFiles.lacksLog()', 'false'] },
-    'src/storage/engine/rocksdb/memtables.test.ts',
+    'src/storage/engine/rocksdb/memtables.integration.test.ts',
   ),
   ...mutate('storage/engine/rocksdb/files/log.ts', {
     'a lost log before a flush is no hole': ['lacksFirstLog || ', ''],
@@ -87,12 +87,12 @@ export const mutants: readonly Mutant[] = [
   ...mutate(
     'server/member/transfer/incoming-state.ts',
     { 'a new state is not flushed': ['await engine.memtables?.flush()', ''] },
-    'src/server/member/log-cleanup.test.ts',
+    'src/server/member/log-cleanup.integration.test.ts',
   ),
   ...mutate(
     'server/member/member.ts',
     { 'a kept state is not flushed': ['await this.machine.engine.memtables?.flush()', ''] },
-    'src/server/member/log-cleanup.test.ts',
+    'src/server/member/log-cleanup.integration.test.ts',
   ),
   ...mutate(
     'kubernetes/controller/plan/rolling-update.ts',
@@ -444,7 +444,7 @@ export const mutants: readonly Mutant[] = [
     {
       'an overwrite of the last entry is missed': ['lowestIndex <= this.lastIndex', 'lowestIndex < this.lastIndex'],
     },
-    'src/storage/wal/history.test.ts',
+    'src/storage/wal/history.integration.test.ts',
   ),
   ...mutate('storage/wal/log-index.ts', {
     'an older segment revives overwritten blocks': ['firstIndex < blocksEnd', 'true'],

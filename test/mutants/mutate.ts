@@ -1,4 +1,5 @@
-import { type Patch, patch } from '../support/patch.ts'
+import { globSync } from 'node:fs'
+import { type Patch, patch, root } from '../support/patch.ts'
 
 export interface Mutant {
   readonly name: string
@@ -9,8 +10,14 @@ export interface Mutant {
 
 type Faults = Readonly<Record<string, readonly [find: string, put: string]>>
 
+/** The test next to a file, whose name may include its stage. */
+function findOwnTest(file: string): string {
+  const stem = `src/${file.replace(/\.ts$/, '')}`
+  return globSync(`${stem}.{integration,e2e}.test.ts`, { cwd: root })[0] ?? `${stem}.test.ts`
+}
+
 /** @param test by default, the test next to the file */
-export function mutate(file: string, faults: Faults, test = `src/${file.replace(/\.ts$/, '.test.ts')}`): Mutant[] {
+export function mutate(file: string, faults: Faults, test = findOwnTest(file)): Mutant[] {
   return Object.entries(faults).map(([fault, [find, put]]) => ({
     name: `${file}: ${fault}`,
     patch: patch(file, find, put),

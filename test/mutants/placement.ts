@@ -1,7 +1,7 @@
 /** Faults in the verdict on a slow member, and in the choice of a leader. */
 import { type Mutant, mutate } from './mutate.ts'
 
-const model = 'src/server/member/placement/placement.test.ts'
+const model = 'src/server/member/placement/placement.integration.test.ts'
 
 export const placementMutants: readonly Mutant[] = [
   ...mutate(

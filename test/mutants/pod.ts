@@ -20,5 +20,5 @@ export const podMutants: readonly Mutant[] = [
   ...mutate('server/managed/volume-plan.ts', {
     'a restore deletes the replaced data': ['startOver(record.clusterId, false)', 'startOver(record.clusterId, true)'],
     'an interrupted first start is opened': ["{ kind: 'discardFirstStart' }, update", 'update'],
-  }, 'src/kubernetes/controller/plan/restore.sim.test.ts'),
+  }, 'src/kubernetes/controller/plan/restore.sim.integration.test.ts'),
 ]

@@ -66,8 +66,8 @@ export const rows: readonly Row[] = [
     everything: true,
     full: ['test/sim/cluster/sick/'],
   },
-  { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.test.ts'] },
-  { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.test.ts'] },
+  { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.long.test.ts'] },
+  { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.long.test.ts'] },
   // The tests of a layer also cover the layers below it.
   { paths: ['src/storage/engine/'], full: ['src/storage/engine/'] },
   { paths: ['src/state/mvcc/'], full: ['src/state/mvcc/'] },
@@ -115,7 +115,7 @@ export const rows: readonly Row[] = [
     features: ['cli'],
     tests: ['src/kubernetes/controller/access/', 'test/e2e/security/access', 'test/e2e/api/explorer'],
   },
-  { paths: ['src/operations/backup/s3-'], tests: ['test/e2e/backup/snapshot-seaweedfs.test.ts'] },
+  { paths: ['src/operations/backup/s3-'], tests: ['test/e2e/backup/snapshot-seaweedfs.consumers.test.ts'] },
   { paths: ['src/operations/doctor/'], features: ['cli', 'console', 'recovery'] },
   { paths: ['src/tools/proxy'], features: ['proxy'], tests: ['test/e2e/security/certificate-renewal'] },
   {
@@ -220,7 +220,7 @@ export const rows: readonly Row[] = [
     kubernetes: ['backup/chart-latest'],
   },
   { paths: guides('client.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
-  { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.test.ts'] },
+  { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.long.test.ts'] },
   { paths: guides('backup.md'), tests: ['test/e2e/backup/archive.test.ts'] },
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
   { paths: guides('kubernetes-backup.md'), kubernetes: ['backup/guides'] },

@@ -112,7 +112,7 @@ function check(names: readonly string[]): boolean {
   const outcomes = names.flatMap((name) =>
     (stageNamed(name).commands ?? []).map((script) => runScript(engine + script, name)),
   )
-  const withTests = names.filter((name) => stageNamed(name).tests !== undefined).join()
+  const withTests = names.filter((name) => stageNamed(name).directories !== undefined).join()
   const test = engine === '' ? 'npm test' : `npm run --silent ${engine}test`
   const tests = withTests === firstStage ? test : `${test} -- --stage=${withTests}`
   if (withTests !== '') outcomes.push(run(tests, { isCheck: true }))

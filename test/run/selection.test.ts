@@ -23,7 +23,7 @@ function selects(path: string, file: string): boolean {
 test("each mutant's file selects the test that kills it", () => {
   const simulated = {
     'test/sim/cluster/simulation.test.ts': Object.values(clusterMutants).flat(),
-    'test/sim/cluster/repair/mutants.test.ts': Object.values(repairMutants).flatMap(({ patches }) => patches),
+    'test/sim/cluster/repair/mutants.damage.test.ts': Object.values(repairMutants).flatMap(({ patches }) => patches),
     'test/sim/replica/simulation.test.ts': Object.values(replicaMutants).flatMap(({ patches }) => patches),
   }
   const all = [
@@ -94,7 +94,7 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
 
 test('a changed source runs the tests of its own directory, and those that its row names, in their full form', () => {
   assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('test/sim/cluster/simulation.test.ts'))
-  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('src/state/mvcc/store.test.ts'))
+  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('src/state/mvcc/store.integration.test.ts'))
 })
 
 test('a changed helper selects its tests in their full form, also through another helper', () => {

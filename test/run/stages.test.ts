@@ -7,15 +7,21 @@ import { testDirectory } from '../support/temporary-directory.ts'
 import { hasVariants, root, testFiles } from './sources.ts'
 import { stageOf, stages } from './stages.ts'
 
-test('every path in the table puts a test file into its stage', () => {
-  const unused = Object.entries(stages).flatMap(([name, { tests = [] }]) =>
-    tests.filter((start) => !testFiles.some((file) => file.startsWith(start) && stageOf(file) === name)),
-  )
-  assert.deepEqual(unused, [])
+test('every directory in the table has a test file, and every test file has a stage that runs files', () => {
+  const listed = Object.values(stages).flatMap(({ directories = [] }) => directories)
+  const unused = listed.filter((directory) => !testFiles.some((file) => file.startsWith(directory)))
+  const neverRun = testFiles.filter((file) => stages[stageOf(file)]?.directories === undefined)
+  assert.deepEqual([...unused, ...neverRun], [])
 })
 
-test("a new file belongs to its directory's stage, or else to the first stage", () => {
-  assert.deepEqual(['test/e2e/new.test.ts', 'test/new/new.test.ts'].map(stageOf), ['e2e', 'quick'])
+test("a file belongs to the stage in its name, or else to its directory's stage, or else to the first stage", () => {
+  const files = ['test/e2e/a.long.test.ts', 'test/e2e/a.model.test.ts', 'test/e2e/upgrade/a.test.ts', 'src/a.test.ts']
+  assert.deepEqual(files.map(stageOf), ['long', 'e2e', 'upgrade', 'quick'])
+})
+
+test('the stages of every change build no release but the last', () => {
+  const tools = Object.values(stages).flatMap(({ nightly, tools = [] }) => (nightly ? [] : tools))
+  assert.deepEqual(tools.filter((tool) => tool.startsWith('release')), ['release'])
 })
 
 test('the stage `variants` installs the tools of every file that it runs', () => {

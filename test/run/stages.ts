@@ -1,6 +1,7 @@
 /** The stages of `.ci/run`: what each runs, and what it needs. */
 import assert from 'node:assert/strict'
 import { sep } from 'node:path'
+import { releases } from '../support/releases.ts'
 
 export interface Stage {
   readonly summary: string
@@ -8,8 +9,8 @@ export interface Stage {
   readonly nightly?: true
   /** Runs on the image's RocksDB, and needs the tools of the stage `engine`. Only a nightly stage has the work tree to itself. */
   readonly usesImageEngine?: true
-  /** The starts of the paths of the stage's test files. */
-  readonly tests?: readonly string[]
+  /** Set if the stage has test files: those in these directories, and those that are named `NAME.STAGE.test.ts`. */
+  readonly directories?: readonly string[]
   /** Arguments of `npm run`, one string for each command. They run before the test files. */
   readonly commands?: readonly string[]
   /** Arguments of `npm run tools`, one string for each call. */
@@ -29,116 +30,15 @@ export const stages: Readonly<Record<string, Stage>> = {
   quick: {
     summary: 'lint, types and `npm test`',
     commands: ['lint'],
-    // In addition to every file that no other stage names.
-    tests: [
-      'src/storage/engine/rocksdb/read-batcher.test.ts',
-      'src/storage/engine/rocksdb/rocksdb.test.ts',
-      'test/e2e/packaging/npm-start.test.ts',
-    ],
+    directories: [],
   },
   integration: {
     summary: 'slower tests that need only Node.js: whole members, sockets, RocksDB and models',
-    tests: [
-      'scripts/commands.test.ts',
-      'scripts/proto/codecs.test.ts',
-      'scripts/proto/generate.test.ts',
-      'src/client/diagnose-connection.test.ts',
-      'src/kubernetes/api/kubeconfig.test.ts',
-      'src/kubernetes/api/library-limits.test.ts',
-      'src/kubernetes/controller/access/access-keeper.test.ts',
-      'src/kubernetes/controller/api/api-connection.test.ts',
-      'src/kubernetes/controller/keepers/certificate-keeper.test.ts',
-      'src/kubernetes/controller/controller.test.ts',
-      'src/kubernetes/controller/api/kube-client.test.ts',
-      'src/kubernetes/controller/plan/plan.sim.test.ts',
-      'src/kubernetes/controller/plan/restore.sim.test.ts',
-      'src/operations/access/plan.test.ts',
-      'src/operations/archive/',
-      'src/operations/backup/s3-store.test.ts',
-      'src/operations/follower/follower.test.ts',
-      'src/operations/retention/full-store.test.ts',
-      'src/operations/retention/kept-files.test.ts',
-      'src/operations/retention/retention.test.ts',
-      'src/platform/io/dns/stub-resolver.test.ts',
-      'src/platform/telemetry/tracing.test.ts',
-      'src/platform/tls/handshake.test.ts',
-      'src/protocols/activity/audit-log.test.ts',
-      'src/protocols/api/responses/event-transfer.test.ts',
-      'src/protocols/api/explorer/matcher.test.ts',
-      'src/protocols/api/responses/large-responses.test.ts',
-      'src/protocols/console/page/formats/formats.test.ts',
-      'src/protocols/http/gateway.test.ts',
-      'src/protocols/http/profiles.test.ts',
-      'src/protocols/rpc/grpc-host.test.ts',
-      'src/protocols/rpc/http1-bridge.test.ts',
-      'src/protocols/rpc/native-host.test.ts',
-      'src/server/app/runtime-profile.test.ts',
-      'src/server/managed/quarantine.test.ts',
-      'src/server/member/bulk/',
-      'src/server/member/history/comparison.test.ts',
-      'src/server/member/history/history-check.test.ts',
-      'src/server/member/history/start-check.test.ts',
-      'src/server/member/host.test.ts',
-      'src/server/member/log-cleanup.test.ts',
-      'src/server/member/members/voting-members.test.ts',
-      'src/server/member/open-state.test.ts',
-      'src/server/member/placement/',
-      'src/server/member/prefix-quota/write-rate-limiter.test.ts',
-      'src/server/member/repair/promises.test.ts',
-      'src/server/member/repair/read-error.test.ts',
-      'src/server/member/repair/running-target.test.ts',
-      'src/server/member/repair/source.test.ts',
-      'src/server/member/repair/stateless-target.test.ts',
-      'src/server/member/scrub/',
-      'src/server/member/start/force-record.test.ts',
-      'src/server/member/start/restore-backup.test.ts',
-      'src/server/member/start/restore-procedures.test.ts',
-      'src/server/member/directory/startup-error.test.ts',
-      'src/server/member/state/every-command.test.ts',
-      'src/server/member/state/state-machine-restart.test.ts',
-      'src/server/member/supervisor/',
-      'src/server/member/transfer/file-snapshot.test.ts',
-      'src/server/member/transfer/state-stream.test.ts',
-      'src/server/salvage/',
-      'src/state/mvcc/explore/keyspace-reader.test.ts',
-      'src/state/mvcc/checkpoint/index-checkpoint.test.ts',
-      'src/state/mvcc/index/key-history.test.ts',
-      'src/state/mvcc/index/key-index.test.ts',
-      'src/state/mvcc/write/result-lists.test.ts',
-      'src/state/mvcc/store.test.ts',
-      'src/state/mvcc/prefix-quota/usage-tracker.test.ts',
-      'src/state/mvcc/watch/watch-hub.model.test.ts',
-      'src/state/mvcc/watch/watch-rounds.test.ts',
-      'src/storage/engine/checkpoint-file.test.ts',
-      'src/storage/engine/damage.test.ts',
-      'src/storage/engine/rocksdb/',
-      'src/storage/etcd-files/bolt/bolt.test.ts',
-      'src/storage/wal/crash.test.ts',
-      'src/storage/wal/damage.test.ts',
-      'src/storage/wal/history.test.ts',
-      'src/testing/',
-      'src/tools/keelsonctl/kubernetes/status.test.ts',
-      'src/tools/keelsonctl/kubernetes/restore/checks.test.ts',
-      'src/tools/keelsonctl/kubernetes/restore/source.test.ts',
-      'test/chaos/rehearsal/',
-      'test/deploy/monitoring.test.ts',
-      'test/peer/',
-      'test/run/',
-    ],
+    directories: ['test/peer/', 'test/run/'],
   },
   e2e: {
     summary: 'real processes, faults, memory limits, packaging, and unit tests that need other programs',
-    tests: [
-      'src/operations/archive/encryption.test.ts',
-      'src/operations/backup/age-file.test.ts',
-      'src/platform/io/systemd-notify.test.ts',
-      'src/storage/engine/rocksdb/faults.test.ts',
-      'src/tools/keelsonctl/help/completion.test.ts',
-      'test/bench/',
-      'test/chaos/damage/',
-      'test/e2e/',
-      'test/rpc/',
-    ],
+    directories: ['test/e2e/', 'test/rpc/'],
     tools: ['etcd', 'generators', 'consumers moto'],
     packages: {
       age: 'age',
@@ -155,34 +55,23 @@ export const stages: Readonly<Record<string, Stage>> = {
   },
   conformance: {
     summary: 'the API, TLS, live moves and Raft, compared with etcd',
-    tests: [
-      'test/conformance/',
-      'test/e2e/replica/compacted.test.ts',
-      'test/e2e/replica/fragments.test.ts',
-      'test/raft/etcd-scenarios.test.ts',
-      'test/tls/',
-    ],
+    directories: ['test/conformance/', 'test/tls/'],
     tools: ['etcd', 'older-etcd', 'raft-scenarios'],
   },
-  simulation: { summary: 'the simulations, with fixed seeds', tests: ['test/sim/'] },
+  simulation: { summary: 'the simulations, with fixed seeds', directories: ['test/sim/'] },
   console: {
     summary: 'the web console in a browser',
-    tests: ['test/console/'],
+    directories: ['test/console/'],
     tools: ['etcd'],
     packages: { 'chromium-headless-shell': 'chromium-headless-shell' },
   },
   chart: {
     summary: 'the chart, the alert rules and the Compose file',
-    tests: [
-      'test/helm/',
-      'test/deploy/dashboard-states.test.ts',
-      'test/deploy/image.test.ts',
-      'test/deploy/prometheus.test.ts',
-    ],
+    directories: ['test/helm/'],
     tools: ['helm', 'consumers compose'],
     packages: { promtool: 'prometheus' },
   },
-  kubernetes: { summary: 'the short form of the Kubernetes tests', tests: ['test/k8s/'], ...controlPlane },
+  kubernetes: { summary: 'the short form of the Kubernetes tests', directories: ['test/k8s/'], ...controlPlane },
   engine: {
     summary: "the storage engine's tests, on the image's RocksDB",
     commands: ['suite -- image-engine'],
@@ -191,17 +80,8 @@ export const stages: Readonly<Record<string, Stage>> = {
   },
   upgrade: {
     summary: 'the upgrade from the previous release, and the return to it',
-    tests: ['test/e2e/upgrade/', 'test/sim/differential/'],
-    tools: [
-      'release',
-      'release 0.8.0',
-      'release 0.7.0',
-      'release 0.6.0',
-      'release 0.5.0',
-      'release 0.4.0',
-      'release 0.3.0',
-      'release 0.2.0',
-    ],
+    directories: ['test/e2e/upgrade/', 'test/sim/differential/'],
+    tools: ['release'],
     toolsOf: ['engine'],
   },
 
@@ -210,18 +90,24 @@ export const stages: Readonly<Record<string, Stage>> = {
     nightly: true,
     usesImageEngine: true,
     commands: ['test -- --full'],
-    toolsOf: ['e2e', 'conformance', 'console', 'chart', 'kubernetes', 'upgrade'],
+    toolsOf: ['e2e', 'conformance', 'console', 'chart', 'kubernetes', 'upgrade', 'old-releases'],
+  },
+  'old-releases': {
+    summary: 'the programs of all earlier releases: their stored data, and upgrades that skip a release',
+    nightly: true,
+    directories: ['test/e2e/old-releases/'],
+    tools: releases.filter(({ version }) => version !== '0.1.0').map(({ version }) => `release ${version}`),
   },
   consumers: {
     summary: 'grpcurl, Patroni, Prometheus, SeaweedFS, tooz and Vault',
     nightly: true,
-    tests: ['test/consumers/', 'test/e2e/backup/snapshot-seaweedfs.test.ts', 'test/e2e/api/reflection.test.ts'],
+    directories: ['test/consumers/'],
     tools: ['etcd', 'consumers grpcurl patroni prometheus seaweedfs tooz vault'],
   },
   clients: {
     summary: 'the Go, Python and Rust clients',
     nightly: true,
-    tests: ['test/clients/'],
+    directories: ['test/clients/'],
     tools: ['clients'],
     packages: {
       cc: 'build-essential',
@@ -238,7 +124,7 @@ export const stages: Readonly<Record<string, Stage>> = {
   interop: {
     summary: 'h2spec and gRPC interoperability',
     nightly: true,
-    tests: ['test/rpc/h2spec.test.ts', 'test/rpc/interop.test.ts'],
+    directories: [],
     tools: ['rpc-suites'],
   },
   mutants: {
@@ -247,27 +133,11 @@ export const stages: Readonly<Record<string, Stage>> = {
     commands: ['suite -- mutants', 'sim -- mutants', 'sim -- replica --mutants'],
   },
   long: {
-    summary: 'chaos, power loss, fuzzing, ways to install, and the longest runs against etcd',
+    summary: 'chaos, power loss, fuzzing, ways to install, the longest runs against etcd, and the benchmarks\' own tests',
     nightly: true,
     usesImageEngine: true,
-    tests: [
-      'test/bench/compare/run-situation.test.ts',
-      'test/bench/go-client/',
-      'test/chaos/',
-      'test/e2e/client/failover/etcd.test.ts',
-      'test/deploy/rocksdb.test.ts',
-      'test/e2e/replication/data-transfers.test.ts',
-      'test/e2e/limits/large-values.test.ts',
-      'test/e2e/replication/log-catch-up.test.ts',
-      'test/e2e/packaging/package-',
-      'test/e2e/replica/replica-uncopied-quotas.test.ts',
-      'test/fuzz/',
-      'test/e2e/replica/histories.test.ts',
-      'test/sim/cluster/rollback/sweep.test.ts',
-      'test/sim/regions/availability.test.ts',
-      'test/tls/fuzz/',
-    ],
-    tools: ['etcd', 'older-etcd', 'release', 'release 0.8.0'],
+    directories: ['test/bench/', 'test/chaos/', 'test/fuzz/', 'test/tls/fuzz/'],
+    tools: ['etcd', 'older-etcd', 'generators', 'release', 'release 0.8.0'],
     packages: {
       cc: 'build-essential',
       curl: 'curl',
@@ -280,15 +150,7 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'the long forms of the repair tests, and the damage sweep with new seeds',
     nightly: true,
     usesImageEngine: true,
-    tests: [
-      'test/chaos/damage/sweep.test.ts',
-      'test/e2e/recovery/damaged-state.test.ts',
-      'test/e2e/recovery/repair.test.ts',
-      'test/sim/cluster/recovery/mutants.test.ts',
-      'test/sim/cluster/recovery/sweep.test.ts',
-      'test/sim/cluster/repair/mutants.test.ts',
-      'test/sim/cluster/repair/sweep.test.ts',
-    ],
+    directories: [],
     commands: [
       'chaos -- damage',
       'chaos -- damage --trials 36 --keys 10000 --jobs 2',
@@ -342,12 +204,14 @@ export function stageNamed(name: string): Stage {
   return stages[name] ?? assert.fail(`there is no stage ${name}`)
 }
 
-const longestFirst = Object.entries(stages)
-  .flatMap(([name, { tests = [] }]) => tests.map((start) => ({ name, start })))
-  .sort((a, b) => b.start.length - a.start.length)
+const deepestFirst = Object.entries(stages)
+  .flatMap(([name, { directories = [] }]) => directories.map((directory) => ({ name, directory })))
+  .sort((a, b) => b.directory.length - a.directory.length)
 
-/** The one stage of a test file, given its path from the repository root. The longest match decides. */
+/** The one stage of a test file, given its path from the repository root. Its name decides, or else its directory. */
 export function stageOf(file: string): string {
   const path = file.replaceAll(sep, '/')
-  return longestFirst.find(({ start }) => path.startsWith(start))?.name ?? firstStage
+  const [, suffix = ''] = /\.([\w-]+)\.test\.ts$/.exec(path) ?? []
+  if (Object.hasOwn(stages, suffix)) return suffix
+  return deepestFirst.find(({ directory }) => path.startsWith(directory))?.name ?? firstStage
 }

@@ -16,7 +16,7 @@ import {
   truncateLog,
 } from '../../support/large-store.ts'
 import { missingRelease, previousProgram, previousRelease, readVersion } from '../../support/releases.ts'
-import { waitForDefaultLevel } from './stored-level.ts'
+import { waitForDefaultLevel } from '../../support/stored-level.ts'
 
 const previous = previousProgram()
 const skip = previous === undefined && missingRelease(previousRelease.version)

@@ -1,4 +1,4 @@
-/** Each rule of `Placement` on its own. `placement.test.ts` runs them together in a model of a cluster. */
+/** Each rule of `Placement` on its own. `placement.integration.test.ts` runs them together in a model of a cluster. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Condition, severityOf } from '../condition/permits.ts'

@@ -1,11 +1,11 @@
 /** No API shows the protocol level, so the tests read it from a stopped member's state. */
 import { join } from 'node:path'
-import { realFiles } from '../../../src/platform/io/real-files.ts'
-import { decodeLevel, defaultLevel } from '../../../src/state/cluster/protocol-level.ts'
-import { spaceKey } from '../../../src/storage/engine/keyspace.ts'
-import { openEngine } from '../../../src/storage/engine/open.ts'
-import type { ClusterMember } from '../../support/cluster.ts'
-import { pollUntil } from '../../support/eventually.ts'
+import { realFiles } from '../../src/platform/io/real-files.ts'
+import { decodeLevel, defaultLevel } from '../../src/state/cluster/protocol-level.ts'
+import { spaceKey } from '../../src/storage/engine/keyspace.ts'
+import { openEngine } from '../../src/storage/engine/open.ts'
+import type { ClusterMember } from './cluster.ts'
+import { pollUntil } from './eventually.ts'
 
 async function readStoredLevel({ dataDir }: ClusterMember): Promise<number> {
   await using engine = await openEngine({ kind: 'rocksdb', directory: join(dataDir, 'member/state'), files: realFiles })

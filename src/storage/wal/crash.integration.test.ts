@@ -1,6 +1,6 @@
 /**
  * Crashes members at every step of writing, for many seeds. No acknowledged write may be lost, and the recovered log
- * must equal the log after some complete write. `SEED=17 node --test src/storage/wal/crash.test.ts` runs
+ * must equal the log after some complete write. `SEED=17 node --test src/storage/wal/crash.integration.test.ts` runs
  * one seed, and SEEDS=9000 runs that many.
  */
 import assert from 'node:assert/strict'
@@ -142,7 +142,7 @@ for (const how of ['power', 'kill'] as const) {
         for (let life = 0; life < 5; life++) await member.live(how)
         await member.check()
       } catch (error) {
-        throw new Error(`SEED=${seed} node --test src/storage/wal/crash.test.ts: ${String(error)}`, {
+        throw new Error(`SEED=${seed} node --test src/storage/wal/crash.integration.test.ts: ${String(error)}`, {
           cause: error,
         })
       }
@@ -157,7 +157,7 @@ test('wal: alternating kills and power losses lose no acknowledged write', async
       for (const how of ['kill', 'power', 'kill', 'kill', 'power'] as const) await member.live(how)
       await member.check()
     } catch (error) {
-      throw new Error(`SEED=${seed} node --test src/storage/wal/crash.test.ts: ${String(error)}`, {
+      throw new Error(`SEED=${seed} node --test src/storage/wal/crash.integration.test.ts: ${String(error)}`, {
         cause: error,
       })
     }

@@ -16,7 +16,7 @@ import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
-import { waitForDefaultLevel } from './stored-level.ts'
+import { waitForDefaultLevel } from '../../support/stored-level.ts'
 
 /** The programs of a release, and the reason to skip a test that needs them. */
 function useRelease(version: string) {

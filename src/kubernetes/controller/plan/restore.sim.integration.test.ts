@@ -1,4 +1,4 @@
-/** Simulates restores in place under the faults of `plan.sim.test.ts`, with lost quorums, and with commands that are killed or repeated. */
+/** Simulates restores in place under the faults of `plan.sim.integration.test.ts`, with lost quorums, and with commands that are killed or repeated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'

@@ -1,4 +1,4 @@
-/** Real members in this process. `test/e2e/recovery/repair.test.ts` damages real files, and the simulation adds crashes. */
+/** Real members in this process. `test/e2e/recovery/repair.damage.test.ts` damages real files, and the simulation adds crashes. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'

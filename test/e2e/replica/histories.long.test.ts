@@ -2,7 +2,7 @@
  * Random histories through a whole move: Keelson follows a source, is promoted, feeds a new etcd, and is demoted. After
  * each stage both clusters must have the same HashKV, leases, users and roles.
  *
- * `SEED=7 REPLICA_STEPS=5000 npm test -- test/e2e/replica/histories.test.ts` runs other and longer histories.
+ * `SEED=7 REPLICA_STEPS=5000 npm test -- test/e2e/replica/histories.long.test.ts` runs other and longer histories.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
