@@ -16,12 +16,15 @@ export interface Row {
   readonly kubernetes?: readonly string[]
   /** All stages of every change. */
   readonly everything?: true
+  /** The tests in the file's own directory run in their short form too. */
+  readonly isShort?: true
 }
 
 const below = (directory: string, ...names: string[]): string[] => names.map((name) => `${directory}/${name}`)
 const commands = (...names: string[]) => below('src/tools/keelsonctl', ...names)
 const guides = (...names: string[]) => below('docs/guides', ...names)
 const templates = (...names: string[]) => below('helm/keelson/templates', ...names)
+const member = (...names: string[]) => below('src/server/member', ...names)
 const controller = (...names: string[]) => below('src/kubernetes/controller', ...names)
 
 /** These files check the whole tree, so any change can break them. */
@@ -33,44 +36,37 @@ export const always = [
 ]
 
 export const rows: readonly Row[] = [
-  // The core
+  // The core. Ordinary CI runs the process tests, and the nightly stages the long simulations.
   {
     paths: below('src', 'consensus/', 'state/', 'storage/', 'server/member/', 'server/regions/'),
-    everything: true,
-    full: ['test/sim/'],
+    tests: ['test/sim/cluster/simulation.test.ts'],
+    isShort: true,
   },
   {
-    paths: [
-      'src/storage/',
-      ...below(
-        'src/server/member',
-        'truncation/log-truncator',
-        'condition/',
-        'directory/',
-        'loop/',
-        'repair/',
-        'scrub/',
-        'start/',
-        'supervisor/',
-        'transfer/',
-      ),
-    ],
-    tests: below('test/sim/cluster', 'recovery/sweep.test.ts', 'repair/mutants.test.ts', 'repair/sweep.test.ts'),
+    paths: ['src/consensus/raft/'],
+    tests: [...below('test', 'raft/', 'sim/raft/', 'sim/disks/', 'sim/starts/proposal-ids'), 'src/server/member/placement/'],
+  },
+  { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/'] },
+  { paths: ['src/consensus/peer/'], tests: ['test/peer/'] },
+  { paths: ['src/state/'], tests: ['src/protocols/api/', 'src/server/member/state/', 'src/server/member/leases/'] },
+  { paths: below('src/state', 'mvcc/', 'auth/', 'lease/'), tests: below('test/conformance', 'kv.', 'txn.', 'watch.') },
+  {
+    paths: ['src/storage/', ...member('directory/', 'start/', 'transfer/')],
+    tests: ['test/sim/starts/', 'test/e2e/upgrade/stored-data'],
   },
   {
-    paths: ['src/server/member/availability/', ...below('src/protocols/api/calls', 'outage', 'watch-failover')],
-    tests: ['test/bench/sick-member/clients/brief-fault', 'test/sim/cluster/sick/', 'test/e2e/replication/sick-member'],
+    paths: ['src/storage/', ...member('truncation/', 'condition/', 'loop/', 'repair/', 'scrub/', 'supervisor/', 'transfer/')],
+    tests: ['test/sim/cluster/repair/'],
   },
+  { paths: member('history/', 'identity/'), tests: below('test/sim/cluster', 'rollback/', 'volumes/') },
+  { paths: ['src/state/cluster/replica-', ...member('state/replica-')], tests: ['test/sim/replica/'] },
+  { paths: member('availability/'), tests: ['test/sim/cluster/sick/'] },
   {
-    paths: below('src/protocols/api/locks', 'lock-queue', 'queue-'),
-    everything: true,
-    full: ['test/sim/cluster/sick/'],
+    paths: below('src/protocols/api/calls', 'outage', 'watch-failover'),
+    tests: ['test/bench/sick-member/clients/brief-fault'],
   },
-  { paths: ['src/server/member/history/'], tests: ['test/sim/cluster/rollback/sweep.long.test.ts'] },
-  { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/availability.long.test.ts'] },
+  { paths: below('src/protocols/api/locks', 'lock-queue', 'queue-'), full: ['test/sim/cluster/sick/'] },
   // The tests of a layer also cover the layers below it.
-  { paths: ['src/storage/engine/'], full: ['src/storage/engine/'] },
-  { paths: ['src/state/mvcc/'], full: ['src/state/mvcc/'] },
   { paths: ['src/protocols/api/'], everything: true, full: ['src/protocols/api/'] },
   { paths: ['src/kubernetes/controller/'], full: ['src/kubernetes/controller/'] },
 
@@ -237,7 +233,7 @@ export const rows: readonly Row[] = [
   },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: guides('security.md'), tests: ['test/e2e/security/security-table'] },
-  { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/'] },
+  { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/sections.test.ts'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
   { paths: ['docs/reference/errors.md'], tests: ['test/e2e/cli/keelsonctl.test.ts'] },
   { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { mutants } from '../mutants/mutants.ts'
 import { mutants as clusterMutants } from '../sim/cluster/mutants.ts'
@@ -10,7 +10,7 @@ import { mutants as replicaMutants } from '../sim/replica/mutants.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 import { always, rows } from './changes.ts'
 import { changedPaths, selectTests } from './selection.ts'
-import { root, testFiles } from './sources.ts'
+import { hasVariants, root, testFiles } from './sources.ts'
 import { stageOf, stages } from './stages.ts'
 
 const everyChange = testFiles.filter((file) => !stages[stageOf(file)]?.nightly)
@@ -23,7 +23,7 @@ function selects(path: string, file: string): boolean {
 test("each mutant's file selects the test that kills it", () => {
   const simulated = {
     'test/sim/cluster/simulation.test.ts': Object.values(clusterMutants).flat(),
-    'test/sim/cluster/repair/mutants.damage.test.ts': Object.values(repairMutants).flatMap(({ patches }) => patches),
+    'test/sim/cluster/repair/repair.test.ts': Object.values(repairMutants).flatMap(({ patches }) => patches),
     'test/sim/replica/simulation.test.ts': Object.values(replicaMutants).flatMap(({ patches }) => patches),
   }
   const all = [
@@ -93,8 +93,16 @@ test('a changed test runs whatever its stage, in its full form, and a deleted te
 })
 
 test('a changed source runs the tests of its own directory, and those that its row names, in their full form', () => {
-  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('test/sim/cluster/simulation.test.ts'))
-  assert.ok(selectTests(['src/state/mvcc/read/range.ts']).fullForm.includes('src/state/mvcc/store.integration.test.ts'))
+  assert.ok(selectTests(['src/server/replica/replica.ts']).fullForm.includes('test/sim/replica/simulation.test.ts'))
+  const sibling = everyChange.find((file) => file.startsWith('src/operations/') && hasVariants(file)) ?? assert.fail()
+  assert.ok(selectTests([join(dirname(sibling), 'new.ts')]).fullForm.includes(sibling))
+})
+
+test("a change to the core runs its module's tests and the short simulations, and no full form", () => {
+  const { needEverything, files, fullForm } = selectTests(['src/state/mvcc/read/range.ts'])
+  assert.deepEqual([needEverything, fullForm], [[], []])
+  for (const file of ['test/sim/cluster/simulation.test.ts', 'src/state/mvcc/store.integration.test.ts'])
+    assert.ok(files.includes(file), file)
 })
 
 test('a changed helper selects its tests in their full form, also through another helper', () => {

@@ -82,7 +82,8 @@ function needsOf(path: string): Needs {
   // A helper of one test directory counts as a change to its tests. The shared kit has no row, and adds only its direct users.
   const users = path.startsWith('test/') && matching.length > 0 ? testsUsing(path) : []
   const directUsers = path.startsWith('test/') ? testFiles.filter((file) => imports(file, path)) : []
-  const siblings = path.startsWith('src/') ? everyChange.filter((file) => dirname(file) === dirname(path)) : []
+  const needsFullForm = path.startsWith('src/') && !matching.some(({ isShort }) => isShort)
+  const siblings = needsFullForm ? everyChange.filter((file) => dirname(file) === dirname(path)) : []
   const listedFull = matching.flatMap(({ full = [] }) => testsOf({ tests: full }))
   return {
     everything: matching.length === 0 || matching.some(({ everything }) => everything),
