@@ -39,7 +39,9 @@ test('a member that falls behind the log receives a snapshot, and can do so agai
   await cluster.assertConsistent()
 })
 
-test('a snapshot interrupted by a broken connection is resent and leaves no partial data', async () => {
+test('a snapshot interrupted by a broken connection is resent and leaves no partial data', {
+  skip: fullFormOnly,
+}, async () => {
   const args = ['--snapshot-count=20', '--snapshot-catchup-entries=10']
   await using cluster = await startCluster({ proxied: true, args })
   const leader = await cluster.leader()
@@ -70,7 +72,9 @@ test('a snapshot interrupted by a broken connection is resent and leaves no part
   )
 })
 
-test('--force-new-cluster: the last surviving member continues alone, and others can join it', async () => {
+test('--force-new-cluster: the last surviving member continues alone, and others can join it', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const survivor = cluster.member(0)
   for (let i = 0; i < 50; i++) await survivor.client.put(`k${i}`, `${i}`)

@@ -17,7 +17,7 @@ import { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const seed = Number(process.env['SEED'] ?? 1)
-const rounds = Number(process.env['CRASH_ROUNDS'] ?? (isFullForm ? 8 : 3))
+const rounds = Number(process.env['CRASH_ROUNDS'] ?? (isFullForm ? 8 : 2))
 const writers = 16
 
 /** Formats an event for comparison: `12 put a=1` or `12 delete a`. */

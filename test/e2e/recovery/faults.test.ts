@@ -27,7 +27,7 @@ async function runFailingStart(
   return { code, text: refused.transcript() }
 }
 
-test('invalid requests get the documented error, and the next request succeeds', async () => {
+test('invalid requests get the documented error, and the next request succeeds', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)
@@ -109,7 +109,7 @@ test('keys may contain any byte, and a value may be 1.5 MiB minus the request ov
   assert.deepEqual(await client.get('large'), large)
 })
 
-test('garbage bytes and truncated requests do not affect other clients', async () => {
+test('garbage bytes and truncated requests do not affect other clients', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   const [host = '', port = ''] = server.endpoint.split(':')
@@ -134,7 +134,7 @@ test('garbage bytes and truncated requests do not affect other clients', async (
   assert.equal((await client.get('still'))?.toString(), 'here')
 })
 
-test("10,000 watches on one stream each receive their key's event", async () => {
+test("10,000 watches on one stream each receive their key's event", { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)
@@ -155,7 +155,7 @@ test("10,000 watches on one stream each receive their key's event", async () => 
   stream.cancel()
 })
 
-test('a port in use is reported in one line', async () => {
+test('a port in use is reported in one line', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   const taken = createServer().listen(0, '127.0.0.1')
   await new Promise((resolve) => taken.once('listening', resolve))
@@ -204,7 +204,7 @@ test('an unusable data directory is reported with its path', async (t) => {
   assert.match(denied.transcript(), /locked belongs to uid \d+ and has mode 500, and this process runs as uid \d+/)
 })
 
-test('a second start on the same directory reports the pid of the first', async () => {
+test('a second start on the same directory reports the pid of the first', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   const second = await runFailingStart([], data.path)
@@ -238,7 +238,9 @@ test('corruption in the middle of the WAL fails startup, with the file and offse
   assert.equal((await stat(join(folder, segment))).size, before, 'nothing was cut')
 })
 
-test('a missing WAL fails startup instead of starting a new log over existing state', async () => {
+test('a missing WAL fails startup instead of starting a new log over existing state', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   {
     await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -251,7 +253,9 @@ test('a missing WAL fails startup instead of starting a new log over existing st
   assert.match(refused.text, /the log is missing/)
 })
 
-test('on a full disk, writes fail with a clear error, reads continue and no acknowledged write is lost', async (t) => {
+test('on a full disk, writes fail with a clear error, reads continue and no acknowledged write is lost', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using data = await temporaryDirectory()
   const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=160m', 'tmpfs', data.path], { encoding: 'utf8' })
   if (mounted.status !== 0) return t.skip(`a small file system cannot be mounted here: ${mounted.stderr}`)

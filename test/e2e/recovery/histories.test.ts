@@ -58,7 +58,7 @@ test('members restored from different backups serve only once a majority agrees,
 
 for (const isRecent of [true, false]) {
   test(`a member with a wrong value is stopped by ${isRecent ? 'its start' : 'a scrub'}, and stays down`, {
-    skip: !isRecent && fullFormOnly,
+    skip: fullFormOnly,
   }, async () => {
     await using cluster = await startCluster()
     const { client, clientUrl } = await cluster.leader()

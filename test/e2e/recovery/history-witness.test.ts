@@ -16,7 +16,7 @@ for (const leading of ['ally', 'opponent']) {
   for (const isCompacted of [false, true]) {
     const gap = isCompacted ? 'has missed a compaction' : 'needs a snapshot'
     test(`a member that ${gap} settles a dispute while its ${leading} leads`, {
-      skip: (leading === 'ally' || isCompacted) && fullFormOnly,
+      skip: fullFormOnly,
     }, async () => {
       await using cluster = await startCluster({ args: ['--snapshot-catchup-entries=10'] })
       const witness = cluster.member(0)

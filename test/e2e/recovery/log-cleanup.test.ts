@@ -48,7 +48,8 @@ test('a single member loses nothing with its *.log files', async (t) => {
 
   for (const how of logCleanups) {
     for (const end of ['stop', 'kill'] as const) {
-      await t.test(`if they are ${how} while it runs, before a ${end}`, async () => {
+      const skip = end !== (how === 'deleted' ? 'kill' : 'stop') && fullFormOnly
+      await t.test(`if they are ${how} while it runs, before a ${end}`, { skip }, async () => {
         await write(member, 30)
         await cleanUpLogs(member.dataDir, how)
         await write(member, 20)

@@ -4,12 +4,15 @@ import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { fillStore } from '../../support/large-store.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { copyWithSmallSegments, segmentBytes } from '../../support/small-segments.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-test('a member whose data directory is moved says to move it back, and then serves its data again', async () => {
+test('a member whose data directory is moved says to move it back, and then serves its data again', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 1 })
   const member = cluster.member(0)
   await member.client.put('key', 'kept')
@@ -25,7 +28,9 @@ test('a member whose data directory is moved says to move it back, and then serv
 })
 
 for (const paths of [[''], ['member/wal'], ['member/state', 'member/wal']]) {
-  test(`a voter whose write fails after a move of DATA/${paths.join(' and ')} gives the same advice and exit code`, async (t) => {
+  test(`a voter whose write fails after a move of DATA/${paths.join(' and ')} gives the same advice and exit code`, {
+    skip: paths[0] !== '' && fullFormOnly,
+  }, async (t) => {
     const directory = testDirectory(t)
     await using cluster = await startCluster({ program: await copyWithSmallSegments(directory) })
     const leader = await cluster.leader()

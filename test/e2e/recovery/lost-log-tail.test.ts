@@ -5,13 +5,16 @@ import { test } from 'node:test'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 async function newestFile(directory: string, suffix: string): Promise<string> {
   const names = (await readdir(directory)).filter((name) => name.endsWith(suffix))
   return join(directory, names.sort().at(-1) ?? assert.fail(`no ${suffix} file in ${directory}`))
 }
 
-test('a follower that has lost its state and the end of its log waits for the member that has the writes', async () => {
+test('a follower that has lost its state and the end of its log waits for the member that has the writes', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const leader = await cluster.leader()
   const [follower = assert.fail(), lagging = assert.fail()] = await cluster.followers()

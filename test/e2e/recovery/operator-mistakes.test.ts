@@ -29,7 +29,9 @@ test('a member on an older copy of its disk exits with code 7 and advice', { ski
   assert.match(restored.transcript(), /older copy.*add it again with an empty data directory/)
 })
 
-test('a member whose peers were restored from older copies exits with code 7 instead of serving other data', async () => {
+test('a member whose peers were restored from older copies exits with code 7 instead of serving other data', {
+  skip: fullFormOnly,
+}, async () => {
   // The copy must not cause an election, because terms cannot tell two histories apart that use the same term.
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
   const newest = await cluster.leader()
@@ -103,7 +105,7 @@ test('a second copy of a running member is named as such and rejected', async ()
   assert.doesNotMatch(original.running.transcript(), /two processes are running/)
 })
 
-test('--force-new-cluster is rejected while the cluster runs without the member', async () => {
+test('--force-new-cluster is rejected while the cluster runs without the member', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const [forced = assert.fail()] = await cluster.followers()
   await forced.stop()

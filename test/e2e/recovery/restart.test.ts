@@ -15,7 +15,9 @@ import {
   untilSomeRowsAreCompacted,
 } from '../../support/restarts.ts'
 
-test('a start neither counts nor reads the older rows after a stop or a kill, also during a compaction', async () => {
+test('a start neither counts nor reads the older rows after a stop or a kill, also during a compaction', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await TestCluster.create({ members: 1 })
   const member = await fill(cluster)
   await member.start(slowCompaction)

@@ -119,7 +119,9 @@ test('a survivor that lacks the last write skips revisions, and keeps its histor
     },
   )
 
-  await t.test('neither a forgotten flag nor another force of the only voter skips again', async () => {
+  await t.test('neither a forgotten flag nor another force of the only voter skips again', {
+    skip: fullFormOnly,
+  }, async () => {
     const before = await readRevision(survivor)
     for (const isMeant of [false, true]) {
       await survivor.stop()
