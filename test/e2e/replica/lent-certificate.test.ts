@@ -71,7 +71,9 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
   })
 
   for (const grpcHost of ['grpc-js', 'native']) {
-    await t.test(`with data, it starts and serves only known clients (${grpcHost})`, async () => {
+    await t.test(`with data, it starts and serves only known clients (${grpcHost})`, {
+      skip: grpcHost !== 'native' && fullFormOnly,
+    }, async () => {
       await standby.stop()
       await standby.start([`--grpc-host=${grpcHost}`])
       await using anonymous = connect(namespaceAddress, standby)

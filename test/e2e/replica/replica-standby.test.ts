@@ -46,7 +46,9 @@ async function startSource(args: readonly string[] = []) {
   }
 }
 
-test('a replica and an archiver detect a restored source that has repeated their last write', { skip }, async (t) => {
+test('a replica and an archiver detect a restored source that has repeated their last write', {
+  skip: fullFormOnly || skip,
+}, async (t) => {
   await using source = await startSource()
   const { client, link } = source
   const backup = join(testDirectory(t), 'backup')

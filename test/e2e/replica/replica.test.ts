@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Client, compare, op } from '../../../src/client/index.ts'
 import { AlarmAction, AlarmType, MaintenanceService } from '../../../src/generated/etcdserverpb/maintenance.ts'
@@ -15,7 +16,7 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -90,6 +91,8 @@ function startCounter(client: Client) {
       })
       assert.ok(succeeded, `increment ${acknowledged + 1} saw its predecessor`)
       acknowledged++
+      // Writing at full speed would take most of the test's CPU time.
+      if (!isFullForm) await pause(10)
     }
   })()
   return async (): Promise<number> => {
