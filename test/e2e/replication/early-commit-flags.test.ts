@@ -5,6 +5,7 @@ import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { countCommits } from '../../support/fast-path.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { transferLeadershipTo } from '../../support/workloads/membership.ts'
@@ -59,7 +60,9 @@ test('early commit', async (t) => {
     assert.doesNotMatch(await ctl('endpoint', 'status', '-w', 'table'), /EARLY COMMIT/)
   })
 
-  await t.test("stays on with the two flags of release 0.8's guides, and the fast path stays closed", async () => {
+  await t.test("stays on with the two flags of release 0.8's guides, and the fast path stays closed", {
+    skip: fullFormOnly,
+  }, async () => {
     await restartAll('--enable-fast-path', '--fast-path-max-entry-bytes=1')
     await commitEarly(1, () => b.client.put('early', ''))
     const table = await ctl('endpoint', 'status', '-w', 'table')

@@ -13,6 +13,7 @@ import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { countCommits, waitForFastPathOpen } from '../../support/fast-path.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
@@ -97,6 +98,7 @@ test('the fast path', async (t) => {
 
   await t.test(
     "with four voters, recovers from the slots an entry that was only in the leader's log, after all members are killed",
+    { skip: fullFormOnly },
     async () => {
       const d = await joinNewMember(cluster, ['--enable-fast-path'])
       const followers = [b, c, d]
@@ -128,7 +130,9 @@ test('the fast path', async (t) => {
     },
   )
 
-  await t.test('closes for a new member without the flag, and opens when it has left', async () => {
+  await t.test('closes for a new member without the flag, and opens when it has left', {
+    skip: fullFormOnly,
+  }, async () => {
     await writeFast()
     const added = await joinNewMember(cluster)
     await untilClosed(`not enabled on ${added.idHex}`)
@@ -144,7 +148,9 @@ test('the fast path', async (t) => {
     await ctl('downgrade', 'cancel')
   })
 
-  await t.test('stays closed when latency between members is low, and status and doctor report that', async () => {
+  await t.test('stays closed when latency between members is low, and status and doctor report that', {
+    skip: fullFormOnly,
+  }, async () => {
     await restart(a, true, '--fast-path-min-round-trip=1h')
     await eventually('doctor reports the reason', async () => {
       await untilClosed('the round trip between members is too short to benefit (--fast-path-min-round-trip)')

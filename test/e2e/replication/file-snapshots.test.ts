@@ -45,7 +45,9 @@ test('a receiver with a full disk says so, and catches up once there is space', 
   for (const member of [receiver, sender]) await assertNoLeftovers(member)
 })
 
-test('a damaged table file does not spread, and another leader sends the snapshot', async () => {
+test('a damaged table file does not spread, and another leader sends the snapshot', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: [...shortLogArgs, '--election-timeout=5000'] })
   const leader = await cluster.leader()
   const [receiver = assert.fail(), healthy = assert.fail()] = await cluster.followers()
