@@ -7,7 +7,7 @@ import { Client } from '../../../src/client/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -112,7 +112,10 @@ async function checkRemovedWatchers(endpoints: string, root: Client, cwd: string
 test('a new cluster opens no client port before authentication is on, and its archiver follows a rotation', async (t) => {
   const folder = testDirectory(t)
   const file = join(folder, 'password')
-  await using cluster = await TestCluster.create({ args: [cheapHashes, `--initial-root-password-file=${file}`] })
+  await using cluster = await TestCluster.create({
+    members: isFullForm ? 3 : 2,
+    args: [cheapHashes, `--initial-root-password-file=${file}`],
+  })
   const started = cluster.startAll()
   const endpoints = cluster.members.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
   const isWaiting = ({ msg }: { msg: string }): boolean => msg === 'serving no clients until authentication is enabled'

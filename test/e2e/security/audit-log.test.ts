@@ -191,7 +191,9 @@ test('the level all records reads on stdout, and a slow request is logged with i
 })
 
 for (const policy of ['drop', 'reject']) {
-  test(`with the policy ${policy}, a member continues after its audit log could not be written`, async () => {
+  test(`with the policy ${policy}, a member continues after its audit log could not be written`, {
+    skip: policy === 'drop' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     const directory = join(data.path, 'audit')
     await mkdir(directory)

@@ -6,13 +6,16 @@ import { Client } from '../../../src/client/index.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { truncateLog } from '../../support/large-store.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
 
 // A member that falls further behind than this receives a snapshot.
 const cheap = ['--bcrypt-cost=4', '--snapshot-count=20', '--snapshot-catchup-entries=5']
 
-test('a token from one member is valid on all immediately, and a revoked permission is denied on all', async () => {
+test('a token from one member is valid on all immediately, and a revoked permission is denied on all', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: cheap })
   const first = cluster.member(0)
   const second = cluster.member(1)
@@ -42,7 +45,9 @@ test('a token from one member is valid on all immediately, and a revoked permiss
   await third.client.put('anything', 'x')
 })
 
-test('a member that was down learns users from a snapshot and enforces the same permissions', async () => {
+test('a member that was down learns users from a snapshot and enforces the same permissions', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: cheap })
   const here = await cluster.leader()
   const [away] = await cluster.followers()

@@ -11,6 +11,7 @@ import { AuthService } from '../../../src/generated/etcdserverpb/auth.ts'
 import { type PairFiles, replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { loopbackTls, methods, TestClient } from '../../support/client.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { enableTestAuth, fetchAuthToken } from './auth-setup.ts'
@@ -38,7 +39,9 @@ async function post(endpoint: string, path: string, ca: string, pair: PairFiles)
 }
 
 for (const host of ['native', 'grpc-js']) {
-  test(`the common name of a verified certificate identifies a user (${host})`, async () => {
+  test(`the common name of a verified certificate identifies a user (${host})`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using directory = await temporaryDirectory()
     const { path } = directory
     const authority = new TestCa('authority')
@@ -104,7 +107,9 @@ async function jwtKeys(path: string): Promise<{ readonly pub: string; readonly p
   }
 }
 
-test('JWTs: a user change makes them stale for key access, and a verify-only member cannot use them', async () => {
+test('JWTs: a user change makes them stale for key access, and a verify-only member cannot use them', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const { pub, priv } = await jwtKeys(data.path)
   await using signs = await KeelsonProcess.start({
@@ -157,7 +162,7 @@ test('JWTs are interchangeable between etcd and Keelson', async (t) => {
   }
 })
 
-test('a member does not start with unusable JWT keys', async () => {
+test('a member does not start with unusable JWT keys', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   const { priv } = await jwtKeys(data.path)
   await using member = KeelsonProcess.spawn({

@@ -64,7 +64,7 @@ test('etcdctl: a real etcd gives the same output', { skip: fullFormOnly }, async
   await run(etcdctl, etcd.endpoint, all)
 })
 
-test('keelsonctl: the same commands give the same output', async () => {
+test('keelsonctl: the same commands give the same output', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: cheap })
   // Each step starts a process, so skip rejections that only test the server. Keep the failed logins.

@@ -9,6 +9,7 @@ import type { WatchRequestInit, WatchResponse } from '../../../src/generated/etc
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
@@ -40,7 +41,9 @@ function watch(client: TestClient, token: string | undefined, request: WatchRequ
 
 const create = (key: string): WatchRequestInit => ({ requestUnion: { case: 'createRequest', value: { key } } })
 
-test('a denied watch is canceled with a reason, while the stream and its other watches continue', async () => {
+test('a denied watch is canceled with a reason, while the stream and its other watches continue', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
   await enableTestAuth(server.endpoint)
@@ -72,7 +75,9 @@ test('a denied watch is canceled with a reason, while the stream and its other w
   }
 })
 
-test('revoking, renewing or inspecting a lease needs permission on all its keys, but expiry does not', async () => {
+test('revoking, renewing or inspecting a lease needs permission on all its keys, but expiry does not', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
   await enableTestAuth(server.endpoint)
@@ -148,7 +153,9 @@ test('an unused token expires, and a client with the password logs in again tran
   assert.equal((await ann.kv.get('ann/1')).count, 1)
 })
 
-test('changing a password or deleting a user invalidates tokens, but other changes do not', async () => {
+test('changing a password or deleting a user invalidates tokens, but other changes do not', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
   await enableTestAuth(server.endpoint)
@@ -165,7 +172,7 @@ test('changing a password or deleting a user invalidates tokens, but other chang
   await assert.rejects(read, { code: 16 })
 })
 
-test('HTTP accepts a token in the header, and health checks need none', async () => {
+test('HTTP accepts a token in the header, and health checks need none', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: [cheap] })
   await enableTestAuth(server.endpoint)
@@ -190,7 +197,7 @@ test('HTTP accepts a token in the header, and health checks need none', async ()
   }
 })
 
-test('password guessing does not delay other clients', async () => {
+test('password guessing does not delay other clients', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   // At this cost, each guess takes a large fraction of a second.
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=12'] })

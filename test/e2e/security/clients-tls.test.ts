@@ -17,6 +17,7 @@ import { WatchService } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { ServiceDefinition } from '../../../src/generated/runtime/service.ts'
 import { type Pair, replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { loopbackTls } from '../../support/client.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -82,7 +83,7 @@ function described(name: string): DescService {
 }
 
 for (const kind of ['TLS', 'mutual TLS']) {
-  test(`nice-grpc works over ${kind}`, async () => {
+  test(`nice-grpc works over ${kind}`, { skip: kind !== 'TLS' && fullFormOnly }, async () => {
     await using server = await serving(kind)
     const trust = loopbackTls(server.ca, server.own)
     const channel = createChannel(`https://${server.endpoint}`, trust)
@@ -112,7 +113,7 @@ for (const kind of ['TLS', 'mutual TLS']) {
     }
   })
 
-  test(`connect through ${kind}`, async () => {
+  test(`connect through ${kind}`, { skip: kind !== 'mutual TLS' && fullFormOnly }, async () => {
     await using server = await serving(kind)
     const transport: Transport = createGrpcTransport({
       baseUrl: `https://${server.endpoint}`,
@@ -146,7 +147,7 @@ for (const kind of ['TLS', 'mutual TLS']) {
   })
 }
 
-test('a client without a certificate is rejected when one is required', async () => {
+test('a client without a certificate is rejected when one is required', { skip: fullFormOnly }, async () => {
   await using server = await serving('mutual TLS')
   const transport = createGrpcTransport({ baseUrl: `https://${server.endpoint}`, nodeOptions: { ca: server.ca } })
   const kv = createClient(described('etcdserverpb.KV'), transport) as unknown as Record<

@@ -23,6 +23,7 @@ import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { loopbackTls, methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
@@ -391,7 +392,7 @@ test('plain HTTP keys: the table is correct and lists every route', async () => 
   assert.deepEqual([...named].toSorted(), served.map(asMember).toSorted())
 })
 
-test('the client port rejects peer certificates and certificates from another CA', async () => {
+test('the client port rejects peer certificates and certificates from another CA', { skip: fullFormOnly }, async () => {
   await using directory = await temporaryDirectory()
   const { path } = directory
   const [clients, peers, others] = ['clients', 'peers', 'others'].map((name) => new TestCa(name))

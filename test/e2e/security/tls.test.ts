@@ -13,6 +13,7 @@ import { type Pair, type PairFiles, replaceFile, TestCa, writePair } from '../..
 import { loopbackTls, TestClient } from '../../support/client.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess, type LogLine, type StartOptions } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -100,7 +101,9 @@ function rejection(server: KeelsonProcess, error: RegExp): Promise<LogLine> {
 }
 
 for (const grpcHost of ['grpc-js', 'native']) {
-  test(`mutual TLS (${grpcHost}): only clients with a certificate from the CA are served`, async () => {
+  test(`mutual TLS (${grpcHost}): only clients with a certificate from the CA are served`, {
+    skip: grpcHost !== 'native' && fullFormOnly,
+  }, async () => {
     await using at = await createTlsFixture()
     const { authority, ca } = at
     const metricsUrl = '--listen-metrics-urls=http://127.0.0.1:0'
@@ -248,7 +251,7 @@ test('the minimum TLS version and the cipher suites follow the flags', async () 
   await rejection(chosen, /^tls: no shared cipher$/)
 })
 
-test('http and https URLs can be served together', async () => {
+test('http and https URLs can be served together', { skip: fullFormOnly }, async () => {
   await using at = await createTlsFixture()
   const urls = 'http://127.0.0.1:0,https://127.0.0.1:0'
   await using server = await start(
@@ -317,7 +320,7 @@ test('unusable TLS files fail startup, naming the flag and the file', async () =
     { args: [`--key-file=${at.ca}`], error: `--key-file ${at.ca} holds a certificate, where a private key belongs` },
     { args: [`--client-crl-file=${at.ca}`], error: `--client-crl-file ${at.ca} cannot be used: no X509 CRL in it` },
   ]
-  for (const { args, error } of rows) {
+  for (const { args, error } of isFullForm ? rows : rows.slice(0, 2)) {
     await using server = KeelsonProcess.spawn({ dataDir: at.data, args: serverArgs(at, ...args) })
     const line = await server.waitForLine(({ msg }) => msg === 'failed to start')
     assert.ok(String(line['error']).includes(error), String(line['error']))
@@ -349,7 +352,9 @@ function trimmed(serial: string): string {
   return serial.toLowerCase().replace(/^0+/, '')
 }
 
-test('a client that tries to resume a session is served, but must present its certificate again', async () => {
+test('a client that tries to resume a session is served, but must present its certificate again', {
+  skip: fullFormOnly,
+}, async () => {
   await using at = await createTlsFixture()
   await using server = await start(at, serverArgs(at, '--client-cert-auth', `--trusted-ca-file=${at.ca}`))
   const { cert, key } = at.authority.issue()
