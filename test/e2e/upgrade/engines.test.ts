@@ -40,7 +40,9 @@ const order = [
 ] as const
 
 for (const stop of ['kill', 'stop'] as const) {
-  test(`a directory moves between the engines in any order, after a ${stop}`, { skip }, async () => {
+  test(`a directory moves between the engines in any order, after a ${stop}`, {
+    skip: (stop === 'stop' && fullFormOnly) || skip,
+  }, async () => {
     await using cluster = await startCluster({ members: 1, program: programs.image })
     const member = cluster.member(0)
     await fillStore(member)
@@ -75,7 +77,7 @@ for (const stop of ['kill', 'stop'] as const) {
 }
 
 for (const [leaderName, followerName, isVariant] of [
-  ['image', 'previous', false],
+  ['image', 'previous', true],
   ['previous', 'image', false],
   ['image', 'package', true],
   ['package', 'image', true],

@@ -1,11 +1,12 @@
 /** Mixed clusters of this build and the previous release. A member whose `program` is undefined runs this build. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setTimeout as pause } from 'node:timers/promises'
 import { DowngradeAction } from '../../../src/generated/etcdserverpb/maintenance.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { eventually, pollUntil } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { builtProgram } from '../../support/keelson-process.ts'
 import {
   addLearner,
@@ -71,6 +72,8 @@ function keepWriting(endpoints: readonly string[]): () => Promise<string[]> {
       await eventually(`${key} is written`, () =>
         isWanted ? client.put(key, key).then(() => acknowledged.push(key)) : 0,
       )
+      // Writing at full speed would take most of the test's CPU time.
+      if (!isFullForm) await pause(50)
     }
     return acknowledged
   }
