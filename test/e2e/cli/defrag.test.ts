@@ -58,7 +58,9 @@ test('defrag --rolling: waits without defragmenting while a member is down', { s
   assert.equal(lines.filter((line) => line.startsWith('Finished ')).length, 3)
 })
 
-test('defrag --rolling: stops if a member stays down, without touching the others', async () => {
+test('defrag --rolling: stops if a member stays down, without touching the others', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const [away = assert.fail()] = await cluster.followers()
   await away.kill()

@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { parseCallerId } from '../../support/peer/caller.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { annLogin, enableTestAuth } from '../security/auth-setup.ts'
@@ -54,7 +55,7 @@ test('doctor tells a member that it cannot reach from a member that is down', as
     assert.match(output, /^note +members +m2 responds to m1, but cannot be queried from here/m)
   })
 
-  await t.test('a learner reports on the voters', async () => {
+  await t.test('a learner reports on the voters', { skip: fullFormOnly }, async () => {
     await using client = new Client({ endpoints: [first.clientUrl] })
     const learner = await cluster.newMember(['--initial-cluster-state=existing'])
     const { member } = await eventually('the addition', () => client.cluster.add([learner.peerUrl], { learner: true }))

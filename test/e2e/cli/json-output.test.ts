@@ -18,7 +18,8 @@ import { minimalEnv } from '../../support/minimal-env.ts'
 import { keelsonctlProgram, longTimeoutEnv } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
-const [cluster, directory] = await Promise.all([startCluster({ members: 1 }), temporaryDirectory()])
+const clusterOptions = { members: 1, args: ['--bcrypt-cost=4'] }
+const [cluster, directory] = await Promise.all([startCluster(clusterOptions), temporaryDirectory()])
 after(async () => {
   await cluster[Symbol.asyncDispose]()
   await directory[Symbol.asyncDispose]()
@@ -195,7 +196,7 @@ test('the --format of export wins over a -w json that an alias or the environmen
 })
 
 test('user get --detail lists the root role of a user although nobody has added that role', async () => {
-  await using own = await startCluster({ members: 1 })
+  await using own = await startCluster(clusterOptions)
   const env = { KEELSONCTL_ENDPOINTS: own.member(0).endpoint }
   await run(['user', 'add', 'root:secret'], '', env)
   await run(['user', 'grant-role', 'root', 'root'], '', env)

@@ -13,6 +13,7 @@ import { program } from '../../../src/tools/keelsonctl/program.ts'
 import { runProgram } from '../../../src/tools/keelsonctl/shared/program.ts'
 import { type CommandResult, etcdctl, etcdctlMissing, etcdctlVersion } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { maskIds } from '../../support/mask-ids.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -281,7 +282,19 @@ const others: readonly Step[] = [
   { args: ['bogus'] },
 ]
 
-const commandSessions = { keys, transactions, leases, cluster, users, hexes, others }
+const isSimple = ({ args }: Step): boolean => !args.includes('-w') || args.includes('simple')
+
+/** The short form compares all output formats for the commands on keys, and only the simple format for the others. */
+const commandSessions: Readonly<Record<string, readonly Step[]>> = isFullForm
+  ? { keys, transactions, leases, cluster, users, hexes, others }
+  : {
+      keys,
+      transactions: transactions.filter(isSimple),
+      leases: leases.filter(isSimple),
+      cluster: cluster.filter(isSimple),
+      users: users.filter(isSimple),
+      others: others.filter(isSimple),
+    }
 
 /** Replaces values that differ between members and between runs. */
 function normalise(text: string): string {
@@ -393,8 +406,9 @@ test('keelsonctl and etcdctl have the same output and exit code for each command
   await using second = await temporaryDirectory()
   // Choose the ports up front, so that the advertised URLs are reachable too.
   const [port = 0, otherPort = 0] = await freePorts(2)
-  await using ours = await KeelsonProcess.start({ dataDir: first.path, port })
-  await using theirs = await KeelsonProcess.start({ dataDir: second.path, port: otherPort })
+  const args = ['--bcrypt-cost=4']
+  await using ours = await KeelsonProcess.start({ dataDir: first.path, port, args })
+  await using theirs = await KeelsonProcess.start({ dataDir: second.path, port: otherPort, args })
   for (const [name, steps] of Object.entries(commandSessions)) {
     await t.test(name, async () => {
       const [a, b] = await Promise.all([

@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -54,7 +55,7 @@ test('top on a terminal: redraws on the alternate screen until q, then restores 
   assert.ok(terminal.shown.trimEnd().endsWith(`${showCursor}${leaveScreen}`), JSON.stringify(terminal.shown.slice(-80)))
 })
 
-test('top on a terminal: Ctrl-C also exits and restores the terminal', async (t) => {
+test('top on a terminal: Ctrl-C also exits and restores the terminal', { skip: fullFormOnly }, async (t) => {
   await using terminal = onTerminal(t, 'top')
   if (terminal === undefined) return
   await terminal.until(/press 'q' to quit/)
@@ -63,7 +64,7 @@ test('top on a terminal: Ctrl-C also exits and restores the terminal', async (t)
   assert.ok(terminal.shown.includes(leaveScreen))
 })
 
-test('top without a terminal: prints one plain frame or a line of JSON', () => {
+test('top without a terminal: prints one plain frame or a line of JSON', { skip: fullFormOnly }, () => {
   const { stdout, status, stderr } = withoutTerminal('top', '--once', '--interval=200ms')
   assert.equal(status, 0, stderr)
   assert.match(stdout, /^keelsonctl top .* 1 member, 1 responding {2}leader default/)
@@ -82,7 +83,7 @@ test('defrag and snapshot save show a progress line on a terminal and clear it w
   assert.ok(terminal.shown.includes(`${clearLine}Snapshot saved at `), JSON.stringify(terminal.shown))
 })
 
-test('defrag and snapshot save print only their result without a terminal', () => {
+test('defrag and snapshot save print only their result without a terminal', { skip: fullFormOnly }, () => {
   const defrag = withoutTerminal('defrag')
   assert.deepEqual([defrag.status, defrag.stderr], [0, ''])
   const save = withoutTerminal('snapshot', 'save', join(data.path, 'other.snap'))

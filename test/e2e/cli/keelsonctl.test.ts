@@ -8,12 +8,13 @@ import { fileURLToPath } from 'node:url'
 import { Client, type WatchBatch } from '../../../src/client/index.ts'
 import { etcdctlProgram } from '../../support/etcd-programs.ts'
 import { type CommandResult, etcdctlMissing, etcdctlVersion } from '../../support/etcdctl.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { maskIds } from '../../support/mask-ids.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { writeStdin } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from './in-process.ts'
 
 const keelsonctlProgram = fileURLToPath(new URL('../../../dist/cli/keelsonctl.js', import.meta.url))
 
@@ -50,6 +51,11 @@ async function keelsonctl(args: readonly string[], options: RunOptions = {}, pro
   return { status: await status, stdout, stderr: spoken.join('\n') }
 }
 
+/** Runs a command whose result does not depend on the process around it. */
+function runAnywhere(args: readonly string[], options: RunOptions = {}): Promise<CommandResult> {
+  return isFullForm ? keelsonctl(args, options) : runInProcess(args, options)
+}
+
 /** Returns the first `count` lines of a long-running command, then stops it. Fails if the command exits earlier. */
 async function firstLines(
   args: readonly string[],
@@ -83,6 +89,8 @@ interface Step {
   readonly stderr?: RegExp
   /** A line that keelsonctl adds to etcdctl's error. */
   readonly remedy?: RegExp
+  /** The short form also runs the built program. */
+  readonly usesProcess?: boolean
 }
 
 const header = (revision: number) => `"header":{"cluster_id":0,"member_id":0,"revision":${revision},"raft_term":0}`
@@ -98,9 +106,9 @@ const border = (left: string, middle: string, right: string, widths: readonly nu
  */
 const steps: readonly Step[] = [
   { args: ['put', 'fruit/apple', 'red'], stdout: 'OK\n' },
-  { args: ['put', 'fruit/banana'], stdin: 'yellow', stdout: 'OK\n' },
+  { args: ['put', 'fruit/banana'], stdin: 'yellow', stdout: 'OK\n', usesProcess: true },
   { args: ['put', 'fruit/apple', 'green', '--prev-kv'], stdout: 'OK\nfruit/apple\nred\n' },
-  { args: ['put', 'é', '-w', 'json', '--', '-日本'], stdout: `{${header(5)}}\n` },
+  { args: ['put', 'é', '-w', 'json', '--', '-日本'], stdout: `{${header(5)}}\n`, usesProcess: true },
   { args: ['put', 'no/such', '--ignore-value'], status: 1, stderr: /^Error: etcdserver: key not found$/m },
   { args: ['get', '--prefix', 'fruit/'], stdout: 'fruit/apple\ngreen\nfruit/banana\nyellow\n' },
   { args: ['get', 'fruit/apple', '--rev=2', '--print-value-only'], stdout: 'red\n' },
@@ -193,8 +201,10 @@ function normalise(text: string): string {
 }
 
 async function runSteps(endpoint: string, program?: string): Promise<void> {
-  for (const { args, stdin = '', status = 0, stdout, stderr, remedy } of steps) {
-    const ran = await keelsonctl(['--endpoints', endpoint, ...args], { stdin }, program)
+  for (const { args, stdin = '', status = 0, stdout, stderr, remedy, usesProcess } of steps) {
+    const words = ['--endpoints', endpoint, ...args]
+    const isProcess = usesProcess === true || program !== undefined
+    const ran = await (isProcess ? keelsonctl(words, { stdin }, program) : runAnywhere(words, { stdin }))
     const about = `${args.join(' ')}\n${ran.stdout}${ran.stderr}`
     assert.equal(ran.status, status, about)
     if (stdout !== undefined) assert.equal(normalise(ran.stdout), stdout, about)
@@ -205,7 +215,7 @@ async function runSteps(endpoint: string, program?: string): Promise<void> {
 
 async function freshServer() {
   const data = await temporaryDirectory()
-  const server = await KeelsonProcess.start({ dataDir: data.path, args: ['--listen-peer-urls=http://127.0.0.1:0'] })
+  const server = await KeelsonProcess.start({ dataDir: data.path, args: ['--bcrypt-cost=4'] })
   return {
     endpoint: server.endpoint,
     path: data.path,
@@ -224,6 +234,8 @@ before(async () => {
 after(() => shared[Symbol.asyncDispose]())
 
 const onShared = (args: readonly string[], options: RunOptions = {}) =>
+  runAnywhere(['--endpoints', shared.endpoint, ...args], options)
+const asProcessOnShared = (args: readonly string[], options: RunOptions = {}) =>
   keelsonctl(['--endpoints', shared.endpoint, ...args], options)
 
 test('the index of errors has what a large or unencoded value gets', async () => {
@@ -320,12 +332,12 @@ test('keelsonctl snapshot: saves a complete file, and status reports its content
   assert.equal(saved.stdout, `Snapshot saved at ${file}\nServer version 3.7.0\n`, saved.stderr)
   const bytes = await readFile(file)
   assert.equal(bytes.length % 512, 32)
-  const { stdout } = await keelsonctl(['snapshot', 'status', file, '-w', 'json'])
+  const { stdout } = await runAnywhere(['snapshot', 'status', file, '-w', 'json'])
   const status = JSON.parse(stdout)
   const revision = JSON.parse((await onShared(['get', 's/1', '-w', 'json'])).stdout).header.revision
   assert.deepEqual([status.revision, status.totalSize, status.version], [revision, bytes.length - 32, '3.7.0'])
   assert.ok(status.totalKey >= 2)
-  const table = await keelsonctl(['snapshot', 'status', file, '-w', 'table'])
+  const table = await runAnywhere(['snapshot', 'status', file, '-w', 'table'])
   const hash = status.hash.toString(16).padStart('HASH'.length)
   assert.ok(table.stdout.includes(`│ ${hash} │`), table.stdout)
   assert.ok(table.stdout.startsWith(border('┌', '┬', '┐', [hash.length, 8, 10, 10, 7])), table.stdout)
@@ -339,17 +351,19 @@ test('keelsonctl snapshot status: rejects a file with a flipped bit, and a file 
   const at = bytes.length - 40
   bytes[at] = (bytes[at] ?? 0) ^ 1
   await writeFile(damaged, bytes)
-  const ran = await keelsonctl(['snapshot', 'status', damaged])
+  const ran = await runAnywhere(['snapshot', 'status', damaged])
   assert.equal(ran.status, 1)
   assert.match(ran.stderr, /Error: cannot read .*damaged\.snap: /)
   await writeFile(damaged, 'something else, long enough to have a checksum at its end')
   assert.match(
-    (await keelsonctl(['snapshot', 'status', damaged])).stderr,
+    (await runAnywhere(['snapshot', 'status', damaged])).stderr,
     /57 bytes is not the size of a complete 'snapshot save' file/,
   )
 })
 
-test('client: a watch and a lease keep-alive survive a kill -9 and restart of the server', async () => {
+test('client: a watch and a lease keep-alive survive a kill -9 and restart of the server', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const args = ['--listen-peer-urls=http://127.0.0.1:0']
   const first = await KeelsonProcess.start({ dataDir: data.path, args })
@@ -415,11 +429,11 @@ test('keelsonctl: environment variables replace flags, but setting both is an er
 })
 
 test('keelsonctl: help goes to stdout, and an unknown flag prints the usage to stderr', async () => {
-  assert.match((await keelsonctl(['get', '--help'])).stdout, /^Usage:\n {2}keelsonctl get \[options\] <key>/m)
+  assert.match((await runAnywhere(['get', '--help'])).stdout, /^Usage:\n {2}keelsonctl get \[options\] <key>/m)
   const wrong = await keelsonctl(['get', 'a', '--perfix'])
   assert.equal(wrong.status, 1)
   assert.match(wrong.stderr, /^Error: unknown flag: --perfix\nDid you mean --prefix\?\nUsage:\n {2}keelsonctl get/)
-  assert.match((await keelsonctl(['version'])).stdout, /^keelsonctl version: \d+\.\d+\.\d+\nAPI version: 3\.7\n$/)
+  assert.match((await runAnywhere(['version'])).stdout, /^keelsonctl version: \d+\.\d+\.\d+\nAPI version: 3\.7\n$/)
 })
 
 test('keelsonctl lock: is held until interrupted, then the next waiter runs its command and returns its exit code', async () => {
@@ -428,7 +442,7 @@ test('keelsonctl lock: is held until interrupted, then the next waiter runs its 
   const lines = createInterface({ input: holder.stdout })[Symbol.asyncIterator]()
   const key = (await lines.next()).value ?? ''
   assert.match(key, /^locks\/a\/[0-9a-f]+$/)
-  const next = onShared(['lock', 'locks/a', '--', 'sh', '-c', 'echo "$ETCD_LOCK_KEY $ETCD_LOCK_REV"; exit 7'])
+  const next = asProcessOnShared(['lock', 'locks/a', '--', 'sh', '-c', 'echo "$ETCD_LOCK_KEY $ETCD_LOCK_REV"; exit 7'])
   await using client = new Client({ endpoints: [shared.endpoint], dialTimeoutMs: 30_000 })
   for await (const { events } of client.watch('locks/a/', { prefix: true, startRevision: 1 })) {
     if (events.some(({ kv }) => kv.key.toString() !== key)) break
@@ -463,7 +477,7 @@ test('keelsonctl check perf: measures, prints a verdict and cleans up', async ()
   const collect = `import v8 from 'node:v8'; import vm from 'node:vm'
     v8.setFlagsFromString('--expose-gc'); setInterval(vm.runInNewContext('gc'), 300).unref()`
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(collect)}` }
-  const { stdout, status } = await onShared(['check', 'perf', '--duration=1s', '--prefix=perf/'], { env })
+  const { stdout, status } = await asProcessOnShared(['check', 'perf', '--duration=1s', '--prefix=perf/'], { env })
   const [throughput, slowest, deviation, verdict] = stdout.split('\n')
   assert.match(throughput ?? '', /^(PASS: Throughput is|FAIL: Throughput too low:) \d+ writes\/s$/)
   assert.match(slowest ?? '', /^(PASS: Slowest request took|Slowest request took too long:) \d+\.\d{6}s$/)
@@ -474,13 +488,13 @@ test('keelsonctl check perf: measures, prints a verdict and cleans up', async ()
 })
 
 test("keelsonctl make-mirror: an error names the destination's flag", async () => {
-  const { stderr } = await onShared(['make-mirror', '--dest-cacert=/dev/null', shared.endpoint])
+  const { stderr } = await asProcessOnShared(['make-mirror', '--dest-cacert=/dev/null', shared.endpoint])
   assert.match(stderr, /--dest-cacert \/dev\/null is empty/)
 })
 
 test('keelsonctl user passwd: fails for a user that was created without a password', async () => {
   await using server = await freshServer()
-  const run = (line: string) => keelsonctl(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
+  const run = (line: string) => runAnywhere(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
   for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password']) {
     assert.equal((await run(line)).status, 0, line)
   }

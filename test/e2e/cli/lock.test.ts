@@ -64,7 +64,9 @@ for (const [name, lose] of Object.entries({
   'lease is revoked': revoke,
   'key is deleted': (key: string) => client.kv.delete(key),
 }))
-  test(`a script and its current command are stopped when the ${name}`, async (t) => {
+  test(`a script and its current command are stopped when the ${name}`, {
+    skip: lose === revoke && fullFormOnly,
+  }, async (t) => {
     // No renewal is due before the test times out.
     const run = await runScript(t, single, '--ttl=3600')
     await lose(run.key)
@@ -94,14 +96,16 @@ const inNode = [
 ]
 const waitMessage = /has exited, and the lock is held until its processes have exited too/
 
-for (const [signal, target, name, program] of [
-  ['SIGTERM', 'the command', 'a script', inShell()],
-  ['SIGHUP', 'the command', 'a script', inShell()],
-  ['SIGTERM', 'the process group', 'a script that clears the environment', inShell('env -i')],
-  ['SIGHUP', 'the process group', 'a program that closes descriptors', inNode],
-  ['SIGINT', 'the process group', 'a program that closes descriptors', inNode],
+for (const [signal, target, name, program, skip] of [
+  ['SIGTERM', 'the command', 'a script', inShell(), false],
+  ['SIGHUP', 'the command', 'a script', inShell(), fullFormOnly],
+  ['SIGTERM', 'the process group', 'a script that clears the environment', inShell('env -i'), false],
+  ['SIGHUP', 'the process group', 'a program that closes descriptors', inNode, false],
+  ['SIGINT', 'the process group', 'a program that closes descriptors', inNode, fullFormOnly],
 ] as const)
-  test(`after ${signal} for ${target}, the lock is held until the last process of ${name} has exited`, async (t) => {
+  test(`after ${signal} for ${target}, the lock is held until the last process of ${name} has exited`, {
+    skip,
+  }, async (t) => {
     const run = await runProgram(t, single, [...program])
     process.kill(target === 'the command' ? Number(run.child.pid) : -Number(run.child.pid), signal)
     await eventually('the command waits', () => waitMessage.test(run.stderr()))

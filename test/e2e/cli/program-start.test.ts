@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { commandOutput, runCommand } from '../../support/run-command.ts'
@@ -16,7 +17,7 @@ const skip = process.platform !== 'linux' && 'needs Linux'
 // An IPC channel prevents the restart.
 for (const told of [false, true]) {
   test(`a server started as etcd has that name and its flags, ${told ? 'without' : 'after'} a restart`, {
-    skip,
+    skip: (told && fullFormOnly) || skip,
   }, async () => {
     await using directory = await temporaryDirectory()
     const program = join(directory.path, 'etcd')
@@ -107,7 +108,9 @@ for (const [nodeArgs, file] of [
   [[], 'dist/programs/keelsonctl.cjs'],
   [['--enable-source-maps'], 'src/tools/keelsonctl/shared/program.ts'],
 ] as const) {
-  test(`a stack trace names the function and its line in ${file}`, async () => {
+  test(`a stack trace names the function and its line in ${file}`, {
+    skip: nodeArgs.length > 0 && fullFormOnly,
+  }, async () => {
     const { path, line } = await traceKeelsonctl(...nodeArgs)
     assert.ok(path.endsWith(file), path)
     assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +streams\d*\.stdout\.write\(\w+\.text\);?$/)
