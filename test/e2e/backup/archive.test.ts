@@ -6,7 +6,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { promisify } from 'node:util'
-import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
 import { openBackup } from '../../../src/server/app/open-backup.ts'
@@ -15,11 +14,12 @@ import { changeEverything, fingerprintCluster } from '../../support/archive.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { noS3, S3Server } from '../../support/s3-server.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const run = promisify(execFile)
 type Environment = Readonly<Record<string, string>>
@@ -137,6 +137,8 @@ test('the commands of the point-in-time guide undo a deletion in etcd, and etcd 
 test('an encrypted archive in S3 has one archiver, restores, and contains no credentials', {
   skip: fullFormOnly || noS3,
 }, async (t) => {
+  // The short form does not load the SDK.
+  const { CreateBucketCommand, PutObjectCommand, S3Client } = await import('@aws-sdk/client-s3')
   await using s3 = await S3Server.start()
   await using server = await TestServer.start()
   const secretAccessKey = 'not-to-be-printed'
@@ -213,7 +215,7 @@ test('bad input is rejected with the value and the remedy', async (t) => {
     [['revert', 'a', '/app/'], /needs --to-time or --to-revision/],
   ]
   for (const [args, error] of cases) {
-    const { status, stderr } = await runKeelsonctl(['archive', ...args], { cwd })
+    const { status, stderr } = await (isFullForm ? runKeelsonctl : runInProcess)(['archive', ...args], { cwd })
     assert.match(stderr, error)
     assert.notEqual(status, 0)
   }

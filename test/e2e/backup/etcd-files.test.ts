@@ -17,11 +17,12 @@ import { methods as others, TestClient } from '../../support/client.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
 import { migrationExamples } from '../../support/migration-guide.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const run = promisify(execFile)
 const methods = { ...others, ...AuthService.methods }
@@ -39,7 +40,7 @@ async function etcdutl(...args: string[]): Promise<string> {
 }
 
 async function keelsonctl(...args: string[]): Promise<string> {
-  const { status, stdout, stderr } = await runKeelsonctl(args)
+  const { status, stdout, stderr } = await (isFullForm ? runKeelsonctl : runInProcess)(args)
   assert.equal(status, 0, `${args.join(' ')}\n${stderr}`)
   return stdout
 }
@@ -119,7 +120,7 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
   await etcdutl('snapshot', 'restore', file, '--data-dir', theirs)
   for (const dataDir of [ours, theirs, join(folder.path, 'etcd')]) {
     // The second start finds Keelson's data next to etcd's.
-    for (const start of [1, 2]) {
+    for (const start of isFullForm ? [1, 2] : [1]) {
       await using server = await KeelsonProcess.start({ dataDir })
       using client = new TestClient(server.endpoint)
       if (start === 1) assert.deepEqual(await seen(client), before, dataDir)

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { Client } from '../../../src/client/index.ts'
 import { Archive } from '../../../src/operations/archive/archive.ts'
@@ -28,7 +27,7 @@ import { noS3, S3Server } from '../../support/s3-server.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 const folder = testDirectory({ after })
-const service = noS3 ? undefined : await S3Server.start()
+const service = fullFormOnly || noS3 ? undefined : await S3Server.start()
 after(() => service?.[Symbol.asyncDispose]())
 const env = {
   AWS_ENDPOINT_URL_S3: service?.url ?? '',
@@ -183,12 +182,16 @@ test('latest finds the newest data of the right installation in a directory', ()
   checkLatest(join(folder, 'target'), () => mkdir(join(folder, 'target'))))
 
 test('latest finds the newest data of the right installation in S3', { skip: fullFormOnly || noS3 }, async (t) => {
+  // The short form does not load the SDK.
+  const { CreateBucketCommand, S3Client } = await import('@aws-sdk/client-s3')
   const client = new S3Client({ endpoint: env.AWS_ENDPOINT_URL_S3, region: 'us-east-1', forcePathStyle: true })
   t.after(() => client.destroy())
   await checkLatest('s3://backups/shop', () => client.send(new CreateBucketCommand({ Bucket: 'backups' })))
 })
 
-test('latest does not fall back to a snapshot if the end of the archive is damaged', async (t) => {
+test('latest does not fall back to a snapshot if the end of the archive is damaged', {
+  skip: fullFormOnly,
+}, async (t) => {
   const target = testDirectory(t)
   const archive = await openArchive(`${target}/k-archive`)
   await using original = await install()
@@ -237,7 +240,9 @@ test('an archiver waits for its cluster, follows it through a restore, and keeps
   assert.deepEqual(await applyRetention(archive, retention, Date.now()), [1])
 })
 
-test("a copy writes next to production's silent archiver, and is the latest only while production has not gone on", async (t) => {
+test("a copy writes next to production's silent archiver, and is the latest only while production has not gone on", {
+  skip: fullFormOnly,
+}, async (t) => {
   const target = testDirectory(t)
   const from = join(folder, 'second-site.db')
   const archive = await openArchive(`${target}/k-archive`)
@@ -315,7 +320,9 @@ test('a revision that two histories have is refused with the choices, unless a c
   assert.equal(await chosenBranch(10), 'second')
 })
 
-test('a wiped store is passed over until it has a key, and a restore of the lost data ends the doubt', async (t) => {
+test('a wiped store is passed over until it has a key, and a restore of the lost data ends the doubt', {
+  skip: fullFormOnly,
+}, async (t) => {
   const target = testDirectory(t)
   const [port = 0] = await freePorts(1)
   const archive = await openArchive(`${target}/k-archive`)

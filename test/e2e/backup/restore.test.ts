@@ -9,13 +9,17 @@ import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { restoreFlags } from '../../support/restore.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
-async function succeed(args: readonly string[]): Promise<string> {
-  const ran = await runKeelsonctl(args)
+const runAnywhere: typeof runKeelsonctl = isFullForm ? runKeelsonctl : runInProcess
+
+async function succeed(args: readonly string[], run = runAnywhere): Promise<string> {
+  const ran = await run(args)
   assert.equal(ran.status, 0, `${args.join(' ')}\n${ran.stderr}`)
   return ran.stdout
 }
@@ -52,14 +56,14 @@ test('a snapshot of one member restores with its history to a new cluster of thr
     hashRevision: revision,
     compactRevision: 8,
   })
-  const future = await runKeelsonctl(['snapshot', 'hashkv', file, '--rev', '1000'])
+  const future = await runAnywhere(['snapshot', 'hashkv', file, '--rev', '1000'])
   assert.equal(future.stderr, 'Error: mvcc: required revision is a future revision\n')
 
-  for (const size of [3, 1]) {
+  for (const size of isFullForm ? [3, 1] : [3]) {
     await using cluster = await TestCluster.create({ members: size, args: ['--auto-disarm-nospace=false'] })
     await Promise.all(
       cluster.members.map((member) =>
-        succeed(['snapshot', 'restore', file, '--bump-revision=0', ...restoreFlags(cluster, member)]),
+        succeed(['snapshot', 'restore', file, '--bump-revision=0', ...restoreFlags(cluster, member)], runKeelsonctl),
       ),
     )
     await cluster.startAll()
@@ -85,7 +89,9 @@ test('a snapshot of one member restores with its history to a new cluster of thr
   }
 })
 
-test("a bumped revision keeps the old cluster's watchers and readers from mistaking new revisions for old ones", async () => {
+test("a bumped revision keeps the old cluster's watchers and readers from mistaking new revisions for old ones", {
+  skip: fullFormOnly,
+}, async () => {
   await using folder = await temporaryDirectory()
   const file = join(folder.path, 'state.snap')
   const dataDir = join(folder.path, 'restored')
@@ -145,7 +151,7 @@ test("snapshot restore: follows etcdutl's rules and messages", async () => {
     [[join(folder.path, 'absent'), '--data-dir', dataDir], 1, /^Error: ENOENT: no such file or directory/m],
   ]
   for (const [args, code, text] of cases) {
-    const ran = await runKeelsonctl(['snapshot', 'restore', ...args])
+    const ran = await runAnywhere(['snapshot', 'restore', ...args])
     assert.equal(ran.status, code, `${args.join(' ')}\n${ran.stderr}`)
     assert.match(ran.stderr, text)
   }

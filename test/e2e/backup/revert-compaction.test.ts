@@ -6,7 +6,7 @@ import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { releaseMissing, startEtcdCluster } from '../../support/etcd-cluster.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { enableCRaft } from '../../support/regions.ts'
 import { startReplica } from '../../support/replica.ts'
@@ -69,7 +69,7 @@ test('a store that is full of history reverts a small delete, and refuses a larg
 })
 
 test('with a copy of the old values, a revert whose writes compact its revision succeeds', async (t) => {
-  for (const more of [[], ['--max-request-bytes=1572864']]) {
+  for (const more of isFullForm ? [[], ['--max-request-bytes=1572864']] : [[]]) {
     await using cluster = await startOne(...more)
     const { client, endpoint } = cluster.member(0)
     const revision = await deleteApp(client, 55)

@@ -24,10 +24,12 @@ import { applyRetention } from '../../../src/operations/retention/retention.ts'
 import { TestClient } from '../../support/client.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { flipBit } from '../../support/flip-bit.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { commandOutput } from '../../support/run-command.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const identity = await generateX25519Identity()
 const otherIdentity = await generateX25519Identity()
@@ -40,8 +42,10 @@ after(() => member.kill())
 const cwd = testDirectory({ after })
 const path = (name: string): string => join(cwd, name)
 
-function run(words: string, env = {}) {
-  return runKeelsonctl(['snapshot', ...words.split(' ')], {
+const runAnywhere = isFullForm ? runKeelsonctl : runInProcess
+
+function run(words: string, env = {}, runWords = runKeelsonctl) {
+  return runWords(['snapshot', ...words.split(' ')], {
     cwd,
     env: { KEELSONCTL_ENDPOINTS: member.endpoint, ...env },
   })
@@ -86,7 +90,7 @@ test('the age program decrypts a snapshot into one that etcdutl restores', {
 })
 
 test('a name that promises encryption gets a warning without a recipient', async () => {
-  assert.match((await run('save forgotten.age')).stderr, /Warning: forgotten.age is not encrypted/)
+  assert.match((await run('save forgotten.age', {}, runAnywhere)).stderr, /Warning: forgotten.age is not encrypted/)
 })
 
 test('a missing key, a wrong key and damage have different errors, and restore nothing', async () => {
@@ -103,7 +107,7 @@ test('a missing key, a wrong key and damage have different errors, and restore n
     ['damaged-first --identity=key', /expected sha256/],
     ['damaged --identity=key', /damaged or truncated: the chunk at byte \d+/],
   ] as const) {
-    const { status, stderr } = await run(`restore ${words} --data-dir=never`)
+    const { status, stderr } = await run(`restore ${words} --data-dir=never`, {}, runAnywhere)
     assert.match(stderr, expected)
     assert.deepEqual([status, existsSync(path('never'))], [1, false])
   }

@@ -10,13 +10,14 @@ import { fileStore } from '../../../src/operations/backup/snapshot-store.ts'
 import { listSnapshots } from '../../../src/operations/retention/catalog.ts'
 import { TestServer } from '../../../src/testing/index.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { MemoryBucket, respondWithError } from '../../support/memory-bucket.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { runCommand } from '../../support/run-command.ts'
 import { keelsonctlProgram, longTimeoutEnv, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const identity = await generateX25519Identity()
 const recipient = `--recipient=${await identityToRecipient(identity)}`
@@ -35,7 +36,8 @@ async function overwriteAndCompact(client: Client, key: string): Promise<void> {
 /** Returns the new name of the old file, if it was renamed. */
 async function save(name: string, from: { endpoint: string }, flags: string[] = [], env = {}) {
   const words = ['snapshot', 'save', name, `--endpoints=${from.endpoint}`, ...flags]
-  const { status, stdout, stderr } = await runKeelsonctl(words, { env })
+  const run = isFullForm || name.startsWith('s3:') ? runKeelsonctl : runInProcess
+  const { status, stdout, stderr } = await run(words, { env })
   assert.equal(status, 0, stderr)
   assert.ok(stdout.startsWith(`Snapshot saved at ${name}\n`), stdout)
   assert.doesNotMatch(stderr, /without a comparison/)

@@ -10,11 +10,12 @@ import { defaultStoreFlags } from '../../../src/operations/backup/snapshot-store
 import { describeSnapshot } from '../../../src/operations/retention/catalog.ts'
 import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { commandOutput } from '../../support/run-command.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const recipient = `--recipient=${await identityToRecipient(await generateX25519Identity())}`
 const folder = testDirectory({ after })
@@ -22,7 +23,7 @@ const early = join(folder, 'early.db')
 const late = join(folder, 'late-20250101T000000Z.db')
 
 async function snapshot(...words: string[]): Promise<string> {
-  const { status, stdout, stderr } = await runKeelsonctl(['snapshot', ...words])
+  const { status, stdout, stderr } = await (isFullForm ? runKeelsonctl : runInProcess)(['snapshot', ...words])
   assert.equal(status, 0, stderr)
   return `${stdout}${stderr}`
 }
@@ -87,7 +88,9 @@ for (const [name, expected] of [
   ['forced', /another history/],
   ['rolled back', /has forked/],
 ] as const) {
-  test(`a cluster that was ${name} supersedes nothing, also once it has caught up and compacted`, async () => {
+  test(`a cluster that was ${name} supersedes nothing, also once it has caught up and compacted`, {
+    skip: name !== 'rolled back' && fullFormOnly,
+  }, async () => {
     const dataDir = join(folder, name)
     if (name === 'restored') await snapshot('restore', early, `--data-dir=${dataDir}`, '--bump-revision=0')
     const steps = 'seed=1 counter=1 -seed -counter a=1 a=2 idle compact'
@@ -117,7 +120,7 @@ test('a cluster that etcd has restored has the same hash, and does not inherit t
   assert.equal((await describeSnapshot(store, saved)).origin, undefined)
 })
 
-test('other histories and unreadable files stay, and do not count towards --keep', async () => {
+test('other histories and unreadable files stay, and do not count towards --keep', { skip: fullFormOnly }, async () => {
   const nameOf = (day: number): string => join(folder, `shared-2025010${day}T000000Z.db`)
   await withCluster(join(folder, 'sharing'), async (run) => {
     const endpoint = await run('a=1 b=1 c=1 d=1 e=1 idle')

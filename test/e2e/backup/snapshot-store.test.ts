@@ -19,7 +19,7 @@ import {
 import { S3Store } from '../../../src/operations/backup/s3-store.ts'
 import { TestClient } from '../../support/client.ts'
 import type { CommandResult } from '../../support/etcdctl.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import {
   issueCertificate,
@@ -32,6 +32,7 @@ import { TcpProxy } from '../../support/peer/proxy.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { noS3, S3Server } from '../../support/s3-server.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 // The SDK's Node version warning is only relevant when updating the SDK.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
@@ -58,7 +59,8 @@ after(async () => {
 
 /** Runs with the environment variables that the chart sets. */
 async function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
-  const ran = await runKeelsonctl(['snapshot', ...args], {
+  const needsProcess = isFullForm || args.some((word) => word.startsWith('s3:'))
+  const ran = await (needsProcess ? runKeelsonctl : runInProcess)(['snapshot', ...args], {
     env: {
       HOME: folder.path,
       KEELSONCTL_ENDPOINTS: keelson.endpoint,
@@ -126,14 +128,16 @@ test('--keep: deletes the oldest matching backups after the new one is verified'
   await backups[Symbol.asyncDispose]()
 })
 
-test('S3: a multipart backup is saved, verified despite a broken connection and restored, and old ones are pruned', {
+test('S3: a backup is saved, verified despite a broken connection and restored, and old ones are pruned', {
   skip: noS3,
 }, async () => {
   const endpoint = service?.url ?? ''
   using client = new TestClient(keelson.endpoint)
   await succeed(['save', 's3://backups/keelson/20250101T000000Z.db'])
-  // Enough data for more than one part.
-  for (let i = 0; i < 34; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
+  // Enough data to break the connection, and in the full form for more than one part.
+  const keyCount = isFullForm ? 34 : 6
+  const lastRevision = keyCount + 1
+  for (let i = 0; i < keyCount; i++) await client.put(`k/${i}`, randomBytes(1 << 20))
   await put('keelson/by-hand.db', 'kept')
   await using proxy = await breakingProxy(endpoint, 5 << 20)
   const told = await succeed(['save', 's3://backups/keelson/{time}.db', '--keep=1', `--s3-endpoint=${proxy.url}`])
@@ -141,34 +145,49 @@ test('S3: a multipart backup is saved, verified despite a broken connection and 
   const name =
     /^Snapshot saved at (s3:\S+)\n(?:.*\n)*Deleted s3:\/\/backups\/keelson\/20250101T000000Z.db\n$/.exec(told)?.[1] ??
     ''
-  assert.match(told, /Read back: SHA-256 \w{64}, revision 35\n/)
+  assert.match(told, new RegExp(`Read back: SHA-256 \\w{64}, revision ${lastRevision}\\n`))
   const { revision, totalKey } = JSON.parse(await succeed(['status', name, '-w', 'json']))
-  assert.deepEqual([revision, totalKey], [35, 34])
-  assert.match(await succeed(['hashkv', name]), /^\d+, 35, -1\n$/)
+  assert.deepEqual([revision, totalKey], [lastRevision, keyCount])
+  assert.match(await succeed(['hashkv', name]), new RegExp(`^\\d+, ${lastRevision}, -1\\n$`))
   const dataDir = join(folder.path, 'restored')
   await succeed(['restore', name, `--data-dir=${dataDir}`])
   await using restored = await KeelsonProcess.start({ dataDir })
   using other = new TestClient(restored.endpoint)
-  assert.deepEqual(await other.get('k/33'), await client.get('k/33'))
+  const lastKey = `k/${keyCount - 1}`
+  assert.deepEqual(await other.get(lastKey), await client.get(lastKey))
 })
 
-test('S3: a failed upload leaves no object and no parts', { skip: noS3 }, async () => {
+function openStore(name: string): Promise<S3Store> {
   const environment = { AWS_ENDPOINT_URL: service?.url }
   const flags = { 's3-endpoint': '', 's3-region': '', 's3-addressing-style': 'auto' } as const
   process.env['AWS_ACCESS_KEY_ID'] = credentials.accessKeyId
   process.env['AWS_SECRET_ACCESS_KEY'] = secret
+  return S3Store.open(name, flags, environment)
+}
+
+test('S3: an upload of more than one part is completed', { skip: noS3 }, async () => {
+  const name = 's3://backups/two-parts.db'
+  const pieces = async function* () {
+    for (let i = 0; i < 33; i++) yield Buffer.alloc(1 << 20)
+  }
+  const store = await openStore(name)
+  await store.write(name, pieces())
+  assert.equal(await store.size(name), 33 << 20)
+})
+
+test('S3: a failed upload leaves no object and no parts', { skip: noS3 }, async () => {
   const name = 's3://backups/half.db'
   const pieces = async function* () {
     for (let i = 0; i < 40; i++) yield Buffer.alloc(1 << 20)
     throw new Error('the member is gone')
   }
-  await assert.rejects((await S3Store.open(name, flags, environment)).write(name, pieces()), /the member is gone/)
+  await assert.rejects((await openStore(name)).write(name, pieces()), /the member is gone/)
   const { Uploads = [] } = await s3.send(new ListMultipartUploadsCommand({ Bucket: 'backups' }))
   assert.deepEqual(Uploads, [])
   await assert.rejects(s3.send(new GetObjectCommand({ Bucket: 'backups', Key: 'half.db' })), /does not exist/)
 })
 
-test('S3: a corrupt object is rejected', { skip: noS3 }, async () => {
+test('S3: a corrupt object is rejected', { skip: fullFormOnly || noS3 }, async () => {
   const path = join(folder.path, 'good.db')
   await succeed(['save', path])
   const bytes = await readFile(path)
