@@ -72,7 +72,7 @@ test('etcd3 (npm): values, ranges, transactions, leases, watches, locks and elec
   }
 })
 
-test('@grpc/grpc-js: response header, metadata and gzip match the reference', async () => {
+test('@grpc/grpc-js: response header, metadata and gzip match the reference', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)

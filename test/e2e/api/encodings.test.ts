@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
@@ -49,7 +50,7 @@ test('every program rejects Latin-1 arguments and environment variables', {
   }
 })
 
-test('a password or transaction on stdin is rejected unless it is UTF-8', async () => {
+test('a password or transaction on stdin is rejected unless it is UTF-8', { skip: fullFormOnly }, async () => {
   await using folder = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: folder.path })
   const env = {

@@ -45,7 +45,9 @@ test('etcdctl: a real etcd produces the same output', { skip: fullFormOnly }, as
   await runSteps(etcd.endpoint)
 })
 
-test('etcdctl watch: prints live events, starts from a revision, and shows previous values', async (t) => {
+test('etcdctl watch: prints live events, starts from a revision, and shows previous values', {
+  skip: fullFormOnly,
+}, async (t) => {
   if (!needsEtcdctl(t)) return
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -63,7 +65,7 @@ test('etcdctl watch: prints live events, starts from a revision, and shows previ
   }
 })
 
-test('etcdctl watch: a compacted start revision cancels the watch', async (t) => {
+test('etcdctl watch: a compacted start revision cancels the watch', { skip: fullFormOnly }, async (t) => {
   if (!needsEtcdctl(t)) return
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -74,7 +76,9 @@ test('etcdctl watch: a compacted start revision cancels the watch', async (t) =>
   assert.match(ran.stderr, /Error: watch is canceled by the server/)
 })
 
-test('etcdctl lease: keys are deleted with their lease, and a renewed lease persists', async (t) => {
+test('etcdctl lease: keys are deleted with their lease, and a renewed lease persists', {
+  skip: fullFormOnly,
+}, async (t) => {
   if (!needsEtcdctl(t)) return
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -99,7 +103,7 @@ test('etcdctl lease: keys are deleted with their lease, and a renewed lease pers
   }
 })
 
-test('etcdctl snapshot save: writes a file with the correct checksum and size', async (t) => {
+test('etcdctl snapshot save: writes a file with the correct checksum and size', { skip: fullFormOnly }, async (t) => {
   if (!needsEtcdctl(t)) return
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -114,7 +118,9 @@ test('etcdctl snapshot save: writes a file with the correct checksum and size', 
   assert.ok(content.includes('k19'))
 })
 
-test('etcdctl: a raised alarm is listed, fails the health check and can be disarmed', async (t) => {
+test('etcdctl: a raised alarm is listed, fails the health check and can be disarmed', {
+  skip: fullFormOnly,
+}, async (t) => {
   if (!needsEtcdctl(t)) return
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: ['--quota-backend-bytes=2000000'] })

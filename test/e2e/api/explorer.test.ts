@@ -14,9 +14,11 @@ import {
 } from '../../../src/generated/keelson/explorer.ts'
 import { Code } from '../../../src/rules/errors.ts'
 import { eventually } from '../../support/eventually.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory, testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 import { annLogin, enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
 const { methods } = ExplorerService
@@ -57,7 +59,9 @@ test('the explorer', async (t) => {
       (await client.kv.get(prefix, { prefix: true })).kvs.map(({ key, value }) => [`${key}`, `${value}`]),
     )
   const env = { XDG_STATE_HOME: testDirectory(t) }
-  const ctl = (...args: string[]) => runKeelsonctl([`--endpoints=${server.endpoint}`, ...args], { env })
+  const endpointFlag = `--endpoints=${server.endpoint}`
+  const ctlProcess = (...args: string[]) => runKeelsonctl([endpointFlag, ...args], { env })
+  const ctl = isFullForm ? ctlProcess : (...args: string[]) => runInProcess([endpointFlag, ...args], { env })
 
   await t.test('a proxy forwards every call, and its namespace is hidden and cannot be escaped', async () => {
     await using proxy = await KeelsonProcess.startProxy('grpc-proxy', [
@@ -239,10 +243,10 @@ test('the explorer', async (t) => {
   await t.test('keelsonctl: search, weigh, history, revert', async () => {
     const first = await write({ 'c/k': 'red\x1b[0m\u202e\n' })
     assert.equal((await ctl('search', '-i', 'RED', '--under=c/')).stdout, 'c/k\tred\\x1b[0m\\u202e\\x0a\n')
-    assert.match((await ctl('weigh', '--sort-by=keys')).stdout, /Prefix\n +3000 .* r\/\n/)
+    assert.match((await ctlProcess('weigh', '--sort-by=keys')).stdout, /Prefix\n +3000 .* r\/\n/)
     await client.kv.delete('c/k')
     assert.match(
-      (await ctl('history', 'c/k')).stdout,
+      (await ctlProcess('history', 'c/k')).stdout,
       new RegExp(`^${first + 1}\t\\S+Z\tDELETE\n${first}\t\\S+Z\tPUT\tred[^\t]*\n$`),
     )
     assert.equal((await ctl('revert', '', '--to-revision=1')).status, 128)
@@ -312,7 +316,7 @@ test('the explorer', async (t) => {
     await using files = await temporaryDirectory()
     const importFile = async (name: string, content: string, ...flags: string[]) => {
       await writeFile(join(files.path, name), content)
-      return ctl('import', join(files.path, name), ...flags)
+      return ctlProcess('import', join(files.path, name), ...flags)
     }
     const pairs = Object.fromEntries(Array.from({ length: 600 }, (_, i) => [`out/${i}`, `\0é${i}`]))
     const revision = await write(pairs)
@@ -338,9 +342,10 @@ test('the explorer', async (t) => {
       await using files = await temporaryDirectory()
       const path = join(files.path, 'keys.json')
       // The limits of the member's plan, of this client, and of the member's gRPC server.
-      for (const [bytes, ...flags] of [[1_600_000], [2_200_000], [2_200_000, '--max-request-bytes=3000000']] as const) {
+      const cases = [[1_600_000], [2_200_000], [2_200_000, '--max-request-bytes=3000000']] as const
+      for (const [bytes, ...flags] of cases.slice(0, isFullForm ? cases.length : 1)) {
         await writeFile(path, JSON.stringify({ 'over/a': 'v', 'over/logo': 'x'.repeat(bytes), 'over/z': 'v' }))
-        const { status, stderr } = await ctl('import', path, ...flags)
+        const { status, stderr } = await ctlProcess('import', path, ...flags)
         assert.match(
           stderr,
           /cannot import the key "over\/logo", whose value has [\d.]+ MiB.*raise --max-request-bytes/,
@@ -348,7 +353,7 @@ test('the explorer', async (t) => {
         assert.equal(status, 1)
       }
       await writeFile(path, JSON.stringify({ 'over/a': 'x'.repeat(900_000), 'over/b': 'x'.repeat(1_000_000) }))
-      const { stderr } = await ctl('import', path, '--max-request-bytes=9000000')
+      const { stderr } = await ctlProcess('import', path, '--max-request-bytes=9000000')
       assert.match(stderr, /batch of 2 keys.*Pass the members' --max-request-bytes.*largest key is "over\/b"/)
       assert.deepEqual(await read('over/'), {})
     },

@@ -29,7 +29,9 @@ async function failure(answer: Promise<unknown>): Promise<Failed> {
 }
 
 for (const host of ['native', 'grpc-js']) {
-  test(`${host}: request, stream and ping limits follow the flags`, async () => {
+  test(`${host}: request, stream and ping limits follow the flags`, {
+    skip: host !== 'native' && fullFormOnly,
+  }, async () => {
     await using data = await temporaryDirectory()
     const flags = ['--max-request-bytes=1000', '--max-concurrent-streams=3', '--grpc-keepalive-min-time=1h']
     await using server = await KeelsonProcess.start({ dataDir: data.path, args: [`--grpc-host=${host}`, ...flags] })
@@ -68,7 +70,7 @@ for (const host of ['native', 'grpc-js']) {
   })
 }
 
-test('client API versions are counted, and an invalid version string is rejected', async () => {
+test('client API versions are counted, and an invalid version string is rejected', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)
@@ -79,7 +81,9 @@ test('client API versions are counted, and an invalid version string is rejected
   assert.match(page, /^etcd_server_client_requests_total\{client_api_version="unknown",type="unary"\} 1$/m)
 })
 
-test('calls that require a leader fail without one, immediately or after four election timeouts', async () => {
+test('calls that require a leader fail without one, immediately or after four election timeouts', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const { client } = cluster.member(0)
   const metadata = new grpc.Metadata()
@@ -122,7 +126,9 @@ test('a unixs socket serves TLS', async () => {
   assert.equal(answer.statusCode, 200)
 })
 
-test('profiles are served only with the flag, at any log level, and never on the metrics address', async () => {
+test('profiles are served only with the flag, at any log level, and never on the metrics address', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const statusOf = async (flags: readonly string[], metrics = false): Promise<number> => {
     const args = [...flags, '--listen-metrics-urls=http://127.0.0.1:0']

@@ -7,6 +7,7 @@ import { methods, StreamReader, type TestClient } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 async function grant(client: TestClient, ids: readonly bigint[], ttl: number): Promise<void> {
   const left = [...ids]
@@ -36,7 +37,9 @@ async function renewAll({ client }: ClusterMember, ids: readonly bigint[]): Prom
   return answers
 }
 
-test('thousands of leases are renewed on every member, and expire together without blocking puts', async () => {
+test('thousands of leases are renewed on every member, and expire together without blocking puts', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const [follower] = await cluster.followers()
   const leader = await cluster.leader()

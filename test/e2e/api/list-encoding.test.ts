@@ -7,6 +7,7 @@ import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { RangeRequest, type RangeRequestInit, RangeResponse } from '../../../src/generated/etcdserverpb/kv.ts'
 import { methods, TestClient } from '../../support/client.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -74,7 +75,7 @@ test('lists have the bytes of the decoded path, whether rows are cached, unflush
   const all = { key: '\0', rangeEnd: '\0', sortTarget: 0, minModRevision: 0, maxCreateRevision: 0 } as const
   const examples = [all, { ...all, keysOnly: true }, { ...all, limit: 5000, revision: 50 }]
   await fc.assert(property, {
-    numRuns: 25,
+    numRuns: isFullForm ? 25 : 7,
     endOnFailure: true,
     examples: examples.map((range): [RangeRequestInit, number] => [range, 0]),
   })

@@ -120,7 +120,7 @@ async function script(client: TestClient): Promise<unknown[]> {
   return answers
 }
 
-test("locks and elections: every response matches etcd's", async (t) => {
+test("locks and elections: every response matches etcd's", { skip: fullFormOnly }, async (t) => {
   const missing = etcdMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()
@@ -226,7 +226,7 @@ for (const host of ['native', 'grpc-js']) {
   })
 }
 
-test('a lock has one holder at a time, whichever member each client uses', async () => {
+test('a lock has one holder at a time, whichever member each client uses', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const { client } = cluster.member(0)
   const ids = Array.from({ length: 12 }, (_, i) => BigInt(i + 1))
@@ -248,7 +248,7 @@ test('a lock has one holder at a time, whichever member each client uses', async
   await cluster.assertConsistent()
 })
 
-test('an observer on one member sees every leader that campaigned on the others', async () => {
+test('an observer on one member sees every leader that campaigned on the others', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const { client } = cluster.member(0)
   await grantAll(client, [1n, 2n])

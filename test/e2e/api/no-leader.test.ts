@@ -9,6 +9,7 @@ import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts
 import { methods, StreamReader, type TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 const hasLeader = { metadata: { hasleader: 'true' } }
 
@@ -33,7 +34,7 @@ function watch(client: TestClient, hasleader: string) {
   return new StreamReader<WatchResponse>(stream)
 }
 
-test('a watch that requires a leader can be opened during an election', async () => {
+test('a watch that requires a leader can be opened during an election', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
   const [survivor, other] = await cluster.followers()
   assert.ok(survivor !== undefined && other !== undefined)
@@ -49,7 +50,7 @@ test('a watch that requires a leader can be opened during an election', async ()
   assert.equal((await events.next()).events[0]?.kv?.value.toString(), 'v')
 })
 
-test('a login that requires a leader waits for an election', async () => {
+test('a login that requires a leader waits for an election', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ args: ['--election-timeout=5000'] })
   const [survivor, other] = await cluster.followers()
   assert.ok(survivor && other)

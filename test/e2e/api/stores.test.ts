@@ -4,12 +4,24 @@
  */
 import { test } from 'node:test'
 import { etcdctlMissing } from '../../support/etcdctl.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { noSession, ShellSession } from './shell-session.ts'
 
 const noEtcdctl = noSession || etcdctlMissing()
 
-test('VaultDB: one node, then five that tolerate the loss of two', { skip: noSession }, async () => {
+test('VaultDB: a second node joins the first', { skip: noSession }, async () => {
+  await using shell = await ShellSession.open()
+  await shell.start('node0', 'keelson vault -id node0 ~/node0')
+  await shell.shows(`curl -s -XPOST localhost:11000/key -d '{"user1": "batman"}' -w '%{http_code}'`, '200')
+  await shell.start(
+    'node1',
+    'keelson vault -id node1 -haddr localhost:11001 -raddr localhost:12001 -join :11000 ~/node1',
+  )
+  await shell.shows('curl -s -XGET localhost:11001/key/user1', '{"user1":"batman"}')
+  await shell.shows(`curl -s localhost:11001/status | grep -o '"voter":true' | wc -l`, '2')
+})
+
+test('VaultDB: one node, then five that tolerate the loss of two', { skip: fullFormOnly || noSession }, async () => {
   await using shell = await ShellSession.open()
   await shell.start('node0', 'keelson vault -id node0 ~/node0')
   await shell.shows(`curl -s -XPOST localhost:11000/key -d '{"user1": "batman"}' -w '%{http_code}'`, '200')
@@ -98,10 +110,12 @@ test('metaStore: three members from the Procfile; one restarts, a fourth joins a
 
 test('Mini-etcd: one node, then three that find each other by name', { skip: noEtcdctl }, async () => {
   await using shell = await ShellSession.open()
-  await shell.start('dev', 'keelson mini --data=data/default --listen=:2379')
-  await shell.shows('etcdctl --endpoints localhost:2379 put foo bar', 'OK')
-  await shell.shows('etcdctl --endpoints localhost:2379 get foo --print-value-only', 'bar')
-  await shell.stop('dev')
+  if (isFullForm) {
+    await shell.start('dev', 'keelson mini --data=data/default --listen=:2379')
+    await shell.shows('etcdctl --endpoints localhost:2379 put foo bar', 'OK')
+    await shell.shows('etcdctl --endpoints localhost:2379 get foo --print-value-only', 'bar')
+    await shell.stop('dev')
+  }
 
   const peers = 'n1:2380,n2:2381,n3:2382'
   await shell.start('n1', `keelson mini --name n1 --listen=:2380 --peers=${peers}`)
@@ -117,12 +131,13 @@ test('rbkv: members join once and can restart in any order', { skip: noEtcdctl }
     `keelson rbkv --grpc-addr=localhost:950${n} ${join}--raft-addr=localhost:960${n} --log-dir=/tmp/node${n} --kv-dir=/tmp/node${n}`
   const join = '--join-addr=localhost:9501 '
   await shell.start('node1', node(1))
-  await shell.start('node2', node(2, join))
-  await shell.start('node3', node(3, join))
-  await shell.shows('etcdctl --endpoints localhost:9503 put foo bar', 'OK')
-  // All three are started and no longer learners.
-  await shell.shows("etcdctl --endpoints localhost:9501 member list | grep -c 'started.*false$'", '3')
-  for (const n of [1, 2, 3]) await shell.stop(`node${n}`)
-  for (const n of [2, 3, 1]) await shell.start(`node${n}`, node(n))
+  const joiners = isFullForm ? [2, 3] : [2]
+  const count = joiners.length + 1
+  for (const n of joiners) await shell.start(`node${n}`, node(n, join))
+  await shell.shows(`etcdctl --endpoints localhost:950${count} put foo bar`, 'OK')
+  // All are started and no longer learners.
+  await shell.shows("etcdctl --endpoints localhost:9501 member list | grep -c 'started.*false$'", String(count))
+  for (const n of [1, ...joiners]) await shell.stop(`node${n}`)
+  for (const n of [...joiners, 1]) await shell.start(`node${n}`, node(n))
   await shell.shows('etcdctl --endpoints localhost:9502 get foo --print-value-only', 'bar')
 })
