@@ -11,6 +11,7 @@ import { TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { ConsoleApiClient } from '../../support/console-api-client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from '../security/auth-setup.ts'
@@ -175,7 +176,9 @@ test('a metrics port without TLS does not bypass client certificates', async () 
     assert.equal(await statusOf(metricsEndpoint(server), `/ui/${route}`), 403, route)
 })
 
-test('a follower shows all members with their metrics, can act on them, and reports one that is down', async () => {
+test('a follower shows all members with their metrics, can act on them, and reports one that is down', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const [own, other] = await cluster.followers()
   assert.ok(own !== undefined && other !== undefined)
