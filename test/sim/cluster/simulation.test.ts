@@ -115,7 +115,7 @@ test('a vote sent before it is durable is detected and shrunk to a few faults', 
   assert.fail('no seed found it and was shrunk to three faults')
 })
 
-test('a reservation that is never released is detected at the end of the run', async () => {
+test('a reservation that is never released is detected at the end of the run', { skip: fullFormOnly }, async () => {
   for (const { seed } of plans.filter((plan) => plan.profile.config.snapshotCount === 5).slice(0, 30)) {
     const { violation } = await simulator.run({ seed, mutant: leakingMutant })
     if (violation === undefined) continue
@@ -138,7 +138,9 @@ test('every mutant patch still applies to the sources', () => {
 })
 
 for (const module of ['node:dns/promises', 'node:timers/promises']) {
-  test(`the simulator rejects a source that imports ${module}`, async () => {
+  test(`the simulator rejects a source that imports ${module}`, {
+    skip: module !== 'node:dns/promises' && fullFormOnly,
+  }, async () => {
     const find = 'const joinTries ='
     const patch = { file: 'src/server/member/start/join.ts', find, put: `import '${module}'; ${find}` }
     await assert.rejects(

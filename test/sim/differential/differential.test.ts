@@ -42,7 +42,7 @@ test('groups with members of both releases keep every invariant, with and withou
 
 test('regions send, write and commit the same as in the previous release', { skip }, async () => {
   const release = await loadPreviousRelease()
-  for (const seed of seeds(isFullForm ? 100 : 2)) assert.ok(compareRegions(release, seed) > 1000)
+  for (const seed of seeds(isFullForm ? 100 : 1)) assert.ok(compareRegions(release, seed) > 1000)
 })
 
 test('the comparisons detect a changed rule', { skip }, async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { isFullForm } from '../../support/full-form.ts'
 import { SimGroup, type SyncMs } from './group.ts'
 
 const quick: SyncMs = () => 1
@@ -77,7 +78,9 @@ const slow: Readonly<Record<string, SyncMs>> = {
 }
 for (const [duration, syncMs] of Object.entries(slow)) {
   test(`members whose disks take ${duration} per sync keep their leader`, async (t) => {
-    for (const seed of [1, 2]) assert.equal(await countLeaderChanges(t, seed, syncMs), 0, `seed ${seed}`)
+    for (const seed of isFullForm ? [1, 2] : [1]) {
+      assert.equal(await countLeaderChanges(t, seed, syncMs), 0, `seed ${seed}`)
+    }
   })
 }
 

@@ -10,7 +10,7 @@ import { emptyRunStats, type RunStats } from './run-stats.ts'
 import { featuresOf } from './simulation.ts'
 
 const program = compiledPath('test/sim/raft/seed-worker.ts')
-const seeds = isFullForm ? 500 : 100
+const seeds = isFullForm ? 500 : 20
 /** Enough seeds to detect each broken rule several times. */
 const seedsToNotice = 2_000
 
@@ -58,7 +58,8 @@ test('every kind of event occurs often in the runs', () => {
   const runs = 50
   const sum = emptyRunStats()
   for (let seed = 1; seed <= runs; seed++) {
-    const { stats } = runSeed(seed, { steps: defaultSteps, broken: undefined })
+    const { stats, failure } = runSeed(seed, { steps: defaultSteps, broken: undefined })
+    assert.equal(failure, undefined, `again: npm run sim -- --seed ${seed}`)
     for (const what of Object.keys(sum) as (keyof RunStats)[]) sum[what] += stats[what]
   }
   const rare = Object.entries(sum).filter(([, count]) => count < runs / 2)

@@ -35,7 +35,7 @@ test('a region leader that waits for a slow local round keeps the entries that i
 })
 
 test("the last member of a region recovers if it crashes just after announcing the other's removal", () => {
-  for (let seed = 0; seed < 10; seed++) {
+  for (let seed = 0; seed < (isFullForm ? 10 : 3); seed++) {
     const { world, regionLeader, proposer: other } = settled({ regions: 3, members: 2, fast: false }, seed)
     world.diskMs = () => 3 * tickMs
     const gone = encodeRoleCommand('gone', [other.id])
@@ -54,6 +54,8 @@ test("the last member of a region recovers if it crashes just after announcing t
   }
 })
 
+const strideMs = isFullForm ? 13 : 26
+
 for (const shape of shapes) {
   test(`${shape.regions}x${shape.members}, fast path ${shape.fast}: each role crashes or is partitioned at each step of a write`, {
     skip: shape.regions > 3 && fullFormOnly,
@@ -61,7 +63,7 @@ for (const shape of shapes) {
     const calm = settled(shape)
     const steps = timeWrite(calm.world, calm.proposer)
     // Each hop and each disk write takes at least one millisecond.
-    for (let ms = 0; ms <= steps; ms += process.env['EVERY_STEP'] === undefined ? 13 : 1) {
+    for (let ms = 0; ms <= steps; ms += process.env['EVERY_STEP'] === undefined ? strideMs : 1) {
       for (const role of ['proposer', 'regionLeader', 'otherRegionLeader', 'leader'] as const) {
         for (const crashes of [true, false]) {
           const { world, proposer, [role]: victim } = settled(shape)

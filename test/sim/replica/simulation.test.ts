@@ -35,7 +35,7 @@ for (const scenario of scenarioNames) {
 }
 
 test('a replica keeps the guarantees under several random faults', async () => {
-  for (let seed = 1; seed <= (isFullForm ? 10 : 3); seed++) await pass(generatePlan(seed))
+  for (let seed = 1; seed <= (isFullForm ? 10 : 1); seed++) await pass(generatePlan(seed))
 })
 
 // One mutant shows that the checks can fail. The nightly stage `mutants` runs all of them.

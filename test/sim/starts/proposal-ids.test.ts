@@ -14,6 +14,7 @@ import { openEngine } from '../../../src/storage/engine/open.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { Wal } from '../../../src/storage/wal/wal.ts'
 import { openStateMachine } from '../../support/fixtures/state-machine.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { dataDir, keysOf, openMemberOnDisk, put, self } from '../../support/starts/member-on-disk.ts'
@@ -48,6 +49,7 @@ function slot(term: number, index: number, key: string): Slot {
 test('--force-new-cluster keeps the writes that its fast votes may have committed', async () => {
   const slots = [slot(2, 4, 'b'), slot(2, 3, 'a'), slot(1, 5, 'of an earlier term'), slot(2, 6, 'after a gap')]
   await sweepCrashPoints({
+    stops: isFullForm ? 'both' : 'alternating',
     before: (disk) => memberOfTwo(disk.start(), supportedLevel, slots),
     cut: (files) => openMemberOnDisk(files, alone),
     after: async (disk) => assert.deepEqual(await withDrainedMember(disk.start(), alone, keysOf), ['a=@2', 'b=@3']),

@@ -25,7 +25,7 @@ import { openEngine } from '../../../src/storage/engine/open.ts'
 import { moveEtcdLogAside } from '../../../src/storage/etcd-files/etcd-wal.ts'
 import { readLog } from '../../../src/storage/wal/reader.ts'
 import { Wal } from '../../../src/storage/wal/wal.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
@@ -37,8 +37,8 @@ import { type CrashSweep, sweepCrashPoints } from './sweep.ts'
 const walDir = `${dataDir}/member/wal`
 const lost = { name: 'b', peerUrls: ['http://10.0.0.2:2380'] }
 
-async function atEveryCrashPoint(t: TestContext, what: CrashSweep): Promise<void> {
-  t.diagnostic(`${await sweepCrashPoints(what)} moments`)
+async function atEveryCrashPoint(t: TestContext, what: Omit<CrashSweep, 'stops'>): Promise<void> {
+  t.diagnostic(`${await sweepCrashPoints({ ...what, stops: isFullForm ? 'both' : 'alternating' })} moments`)
 }
 
 /** Runs `work` on a member that holds `keys` and returns its result. */

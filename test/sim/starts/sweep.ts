@@ -4,7 +4,17 @@ import type { Files } from '../../../src/platform/io/files.ts'
 import { changingOperations, SimulatedDisk, type Stop } from '../../support/simulated/disk.ts'
 import { dataDir } from '../../support/starts/member-on-disk.ts'
 
+type Stops = 'both' | 'alternating' | 'power'
+
+/** How the process stops at the crash point with this index. Full forms use `both`, which takes twice as long. */
+const stopsAt: Record<Stops, (index: number) => readonly Stop[]> = {
+  both: () => ['kill', 'power'],
+  alternating: (index) => [index % 2 === 0 ? 'power' : 'kill'],
+  power: () => ['power'],
+}
+
 export interface CrashSweep {
+  readonly stops: Stops
   /** Fault-free setup. */
   readonly before?: (disk: SimulatedDisk) => Promise<void>
   /** The operation to interrupt. It may return an open member, which is then stopped. */
@@ -13,7 +23,8 @@ export interface CrashSweep {
 }
 
 /** @returns the number of crash points */
-export async function sweepCrashPoints({ before = async () => undefined, cut, after }: CrashSweep): Promise<number> {
+export async function sweepCrashPoints(sweep: CrashSweep): Promise<number> {
+  const { stops, before = async () => undefined, cut, after } = sweep
   const moments: { readonly operation: number; readonly what: string }[] = []
   const begin = async (seed: number): Promise<SimulatedDisk> => {
     const disk = new SimulatedDisk(seed)
@@ -31,7 +42,7 @@ export async function sweepCrashPoints({ before = async () => undefined, cut, af
     await left?.stop()
   }
   for (const [seed, { operation, what }] of moments.entries()) {
-    for (const how of ['kill', 'power'] as const) {
+    for (const how of stopsAt[stops](seed)) {
       const disk = await begin(seed)
       try {
         await endAt(disk, { operation: disk.operations + operation, how }, cut)

@@ -5,6 +5,7 @@ import { dirname } from 'node:path'
 import { test } from 'node:test'
 import type { Files } from '../../../src/platform/io/files.ts'
 import { listSegments } from '../../../src/storage/wal/reader.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
 import { dataDir, keysOf, openMemberOnDisk, put } from '../../support/starts/member-on-disk.ts'
 import { withDrainedMember } from './drained-member.ts'
@@ -12,7 +13,7 @@ import { forgetLocks, sweepCrashPoints } from './sweep.ts'
 
 const member = `${dataDir}/member`
 /** The seed decides whether a power failure undoes the rename. */
-const seeds = 8
+const seeds = isFullForm ? 8 : 4
 
 /** Makes the existing `to` the result of a rename that is not yet durable. */
 async function leaveRenameUnsynced(files: Files, from: string, to: string): Promise<void> {
@@ -41,6 +42,7 @@ for (const { name, from, to } of [
 
 test('a first start is not completed before its log is durable', async () => {
   await sweepCrashPoints({
+    stops: isFullForm ? 'both' : 'power',
     before: async (disk) => {
       const files = disk.start()
       await (await openMemberOnDisk(files)).stop()

@@ -1,18 +1,20 @@
 /** The short form of the recovery runs. `sweep.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { drawSchedule, faultKinds, passingFaultKinds } from '../../../support/fault-schedule.ts'
+import { drawSchedule, faultKinds, passingFaultKinds, passingFaultsOf } from '../../../support/fault-schedule.ts'
+import { fullFormOnly, isFullForm } from '../../../support/full-form.ts'
 import { patchedSources } from '../../../support/patch.ts'
 import { Totals } from '../runner/report.ts'
 import { checkSeed, formatVerdict, openRecoverySimulator } from './check-seed.ts'
 import { mutants } from './mutants.ts'
 
 /** A seed's schedule does not depend on the member's code. */
-const seeds = [7, 11, 13, 20, 22, 24, 40, 43, 200]
+const seeds = isFullForm ? [7, 11, 13, 20, 22, 24, 40, 43, 200] : [11, 13, 20, 24, 40]
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)
   assert.deepEqual(new Set(schedules.flatMap(({ faults }) => faults.map(({ kind }) => kind))), new Set(faultKinds))
+  assert.deepEqual(new Set(seeds.flatMap(passingFaultsOf)), new Set(passingFaultKinds))
   assert.deepEqual(new Set(schedules.map(({ profile }) => profile.members)), new Set([3, 5]))
   assert.ok(schedules.some(({ profile }) => profile.fastPath === 1))
   assert.ok(schedules.some(({ profile }) => profile.regions !== undefined))
@@ -37,7 +39,9 @@ test('under up to three faults, repairs do no worse than --auto-repair=false, an
     'scrubs that report bad rows',
     'scrubs that replace a segment',
   ]
-  for (const event of events) assert.ok(event in totals.eventCounts, `no run got as far as ${event}: ${totals}`)
+  await t.test('the runs reach every kind of recovery', { skip: fullFormOnly }, () => {
+    for (const event of events) assert.ok(event in totals.eventCounts, `no run got as far as ${event}: ${totals}`)
+  })
 })
 
 test('every mutant of the tenth rule still applies to the sources', () => {

@@ -1,7 +1,7 @@
 /** The short form of the rollback runs. `sweep.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { fullFormOnly } from '../../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../../support/full-form.ts'
 import { patch } from '../../../support/patch.ts'
 import { patchesOf } from '../mutants.ts'
 import { formatRunLog } from '../runner/report.ts'
@@ -20,7 +20,7 @@ const simulator: Simulator = await Simulator.openWorker(worker, patchesOf([mutan
 after(() => simulator[Symbol.dispose]())
 
 test('the members that serve after a rollback are equal', async () => {
-  for (let seed = 1; seed <= 3; seed++) {
+  for (let seed = 1; seed <= (isFullForm ? 3 : 1); seed++) {
     const outcome = await simulator.run({ seed })
     assert.equal(outcome.violation, undefined, formatRunLog(outcome))
   }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fullFormOnly } from '../../../support/full-form.ts'
 import { Simulator } from './simulator.ts'
 import type { RunRequest } from './worker.ts'
 
-test('a worker does not accumulate the worlds of its earlier runs', async () => {
+test('a worker does not accumulate the worlds of its earlier runs', { skip: fullFormOnly }, async () => {
   const worker = new URL('leak-worker.ts', import.meta.url)
   using simulator = await Simulator.openWorker<RunRequest, { worlds: number }>(worker, [])
   const counts: number[] = []

@@ -40,7 +40,7 @@ const storiesPerTest = 50
 
 for (const [beginning, short, full] of [
   ['power cut', 2, 4],
-  ['running', 2, 3],
+  ['running', 1, 3],
   ['recovered', 1, 3],
   ['upgraded', 1, 4],
   ['old copies', 1, 2],
