@@ -4,11 +4,19 @@ import { after, before } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { eventually } from '../support/eventually.ts'
 import { at, chartFolder } from '../support/kubernetes/chart.ts'
-import { ControlPlane, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
+import { ControlPlane, full, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
 
 const ofMembers = '--selector=app.kubernetes.io/component=member'
 export const asFlags = (settings: readonly string[]): string[] =>
   settings.map((setting) => (setting.startsWith('--') ? setting : `--set=${setting}`))
+
+/** With these settings, the short form notices a ready pod sooner. Probes tolerate failures as long as by default. */
+export const quickProbes: readonly string[] = full
+  ? []
+  : [
+      'probes.startup.periodSeconds=1,probes.startup.failureThreshold=300',
+      'probes.readiness.periodSeconds=1,probes.readiness.failureThreshold=10',
+    ]
 
 export interface MemberPod {
   readonly metadata: { readonly uid: string; readonly annotations?: Readonly<Record<string, string>> }

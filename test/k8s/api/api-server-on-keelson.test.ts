@@ -10,7 +10,7 @@ import { eventually } from '../../support/eventually.ts'
 import { countCommits } from '../../support/fast-path.ts'
 import { ApiServerStore } from '../../support/kubernetes/api-server-store.ts'
 import { ConfigMaps, numbered } from '../../support/kubernetes/config-maps.ts'
-import { ControlPlane, full, skip } from '../../support/kubernetes/control-plane.ts'
+import { ControlPlane, full, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
 
 /** More than the 500 objects of a page of kubectl. */
@@ -59,7 +59,7 @@ async function listed(...words: readonly string[]): Promise<string[]> {
     .sort()
 }
 
-test('a Deployment rolls out through the controllers, scheduler and nodes', { skip }, async () => {
+test('a Deployment rolls out through the controllers, scheduler and nodes', { skip: skipLong }, async () => {
   const { plane } = parts()
   await plane.kubectl('create', 'deployment', 'web', '--image=busybox', '--replicas=3', '--', 'sleep', '3600')
   await plane.kubectl('rollout', 'status', 'deployment/web', '--timeout=60s')
@@ -94,7 +94,7 @@ test('the API server compacts, and reports old versions as gone', { skip }, asyn
 })
 
 test('kill -9 of a follower and then the leader loses no objects and no watch events', {
-  skip,
+  skip: skipLong,
 }, async (t) => {
   const { store, configMaps } = parts()
   const { cluster } = store

@@ -11,7 +11,7 @@ import { at } from '../../support/kubernetes/chart.ts'
 import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, runPlugin, startPlugin } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
-import { ChartRelease } from '../chart-release.ts'
+import { ChartRelease, quickProbes } from '../chart-release.ts'
 import { definePluginTests, pluginValues } from '../cli/plugin-tests.ts'
 
 const release = new ChartRelease(skip)
@@ -66,6 +66,7 @@ test('an encrypted snapshot on the backup volume replaces the data, and a client
   writeFileSync(join(home, 'right.key'), `\ufeff# saved on Windows\r\n${key}\r\n`)
   await release.install(
     'controller.replicas=1,minReadySeconds=0',
+    ...quickProbes,
     pluginValues,
     '--set-json=auth.users={"shop":{"permissions":[{"prefix":"/shop/","access":"readwrite"}]}}',
     `backup.enabled=true,backup.schedule=0 0 29 2 *,backup.recipients={${await identityToRecipient(key)}}`,

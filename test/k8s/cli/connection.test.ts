@@ -113,7 +113,7 @@ function findProcesses(home: string): { readonly pid: number; readonly command: 
 }
 
 for (const route of ['kubectl', 'http', 'no kubectl'] as const) {
-  const options = route === 'no kubectl' ? variant : { skip }
+  const options = route === 'http' ? { skip } : variant
   test(`a credential plugin prompts once for all members (${route})`, options, async (t) => {
     const { api, env, server, logInWith, countLogins } = await setUp(t, route)
     api.prefix = '/clusters/one'

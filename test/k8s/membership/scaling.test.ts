@@ -39,20 +39,24 @@ test('kubectl apply creates three voters with one bootstrap permit', { skip }, a
   await set().startLoad()
 })
 
-test('3 to 5 adds two voters, one at a time', { skip }, async (t) => {
+test('3 to 5 adds two voters, one at a time', { skip: skipLong }, async (t) => {
   await cluster().scale(5)
   t.diagnostic(`3 to 5: ${await cluster().settled(5)} s`)
   await set().journal.waitForWrites(50)
 })
 
-test('5 to 1 in one command: members vote until removed in the order 4, 3, 2, 1, and each exits on its own', {
+/** The ordinals above 0, highest first. The short form has not scaled up. */
+const departing = full ? [4, 3, 2, 1] : [2, 1]
+const scaleDown = `${departing.length + 1} to 1`
+
+test(`${scaleDown} in one command: members vote until removed, highest ordinal first, and each exits on its own`, {
   skip,
 }, async (t) => {
   const from = await countEvents()
   const pods = await set().members()
   await cluster().scale(1)
-  t.diagnostic(`5 to 1: ${await cluster().settled(1)} s`)
-  assert.deepEqual(await set().waitForOrdinals(4, from, 'MemberRemoved'), [4, 3, 2, 1])
+  t.diagnostic(`${scaleDown}: ${await cluster().settled(1)} s`)
+  assert.deepEqual(await set().waitForOrdinals(departing.length, from, 'MemberRemoved'), departing)
   await eventually('one pod is left', async () => ((await set().members()).length === 1 ? true : undefined))
   for (const { name, uid } of pods.slice(1)) {
     const log = await cluster().logsOf(name, uid)
@@ -91,7 +95,7 @@ test('a deleted pod and volume are replaced at the same ordinal while the others
 })
 
 test('scaling to zero and back removes no member, and too few replicas are blocked with a remedy', {
-  skip,
+  skip: skipLong,
 }, async () => {
   const from = await countEvents()
   await cluster().scale(0)

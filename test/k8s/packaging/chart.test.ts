@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { chartFolder as chart, manifestsFile } from '../../support/kubernetes/chart.ts'
 import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
-import { ChartRelease } from '../chart-release.ts'
+import { asFlags, ChartRelease, quickProbes } from '../chart-release.ts'
 
 const release = new ChartRelease(skip)
 
@@ -20,6 +20,7 @@ test('helm install --wait creates three voters with TLS, and binds a late backup
     chart,
     '--set=tls.client.mode=auto,backup.enabled=true,persistence.size=1Gi,backup.size=1Gi',
     '--set=defrag.schedule=@yearly,backup.storageClass=late',
+    ...asFlags(quickProbes),
     '--wait',
   )
   assert.match(notes, /Keelson \S+ is installed as keelson in namespace default\./)
@@ -68,7 +69,7 @@ async function backUp(job: string): Promise<Backup> {
 
 let backup: Backup | undefined
 
-test('a backup is created and verified', { skip }, async () => {
+test('a backup is created and verified', { skip: skipLong }, async () => {
   backup = await backUp('backup-now')
 })
 
