@@ -11,7 +11,8 @@ import type { Locator } from 'playwright-core'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
-import { runStep, stored, write } from './steps/step.ts'
+import { isFullForm } from '../support/full-form.ts'
+import { omitInspections, runStep, stored, write } from './steps/step.ts'
 
 const maxClicks = 3
 
@@ -24,6 +25,7 @@ test('the console helps during an incident', {
   })
   const { endpoint } = await cluster.leader()
   await using tab = await Tab.open(endpoint)
+  if (!isFullForm) omitInspections(tab, /^incident-(restore|lock|copy|cluster|member|member-down|restricted)$/)
   await using client = new Client({ endpoints: [endpoint], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   const { page } = tab
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])

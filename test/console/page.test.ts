@@ -10,13 +10,14 @@ import { gzipSync } from 'node:zlib'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
+import { isFullForm } from '../support/full-form.ts'
 import { accessSteps } from './steps/access.ts'
 import { clusterSteps } from './steps/cluster.ts'
 import { hostileSteps } from './steps/hostile.ts'
 import { quotaSteps } from './steps/quotas.ts'
 import { readingSteps } from './steps/reading.ts'
 import { regionSteps } from './steps/regions.ts'
-import { runStep } from './steps/step.ts'
+import { omitInspections, runStep } from './steps/step.ts'
 import { writingSteps } from './steps/writing.ts'
 
 test("the page's files total under 200 KiB compressed", () => {
@@ -32,6 +33,7 @@ test('the console works in a browser', { skip: chromiumPath === undefined && 'no
     args: ['--bcrypt-cost=4', '--election-timeout=5000', '--strict-reconfig-check=false'],
   })
   await using tab = await Tab.open(cluster.member(0).endpoint)
+  if (!isFullForm) omitInspections(tab, /^phone-(?!cluster|clients)/)
   const client = new Client({ endpoints: [tab.endpoint], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   t.after(() => client.close())
   const steps = {

@@ -25,6 +25,12 @@ export async function stored(client: Client, prefix: string): Promise<Record<str
   )
 }
 
+/** Omits the inspections with these names, for a short form that inspects their screens in another state. */
+export function omitInspections(tab: Tab, names: RegExp): void {
+  const inspect = tab.inspect.bind(tab)
+  tab.inspect = (name) => (names.test(name) ? tab.loaded() : inspect(name))
+}
+
 /** Fails with the page's text if the step fails, and also fails if the page had a fault. */
 export async function runStep(tab: Tab, step: () => Promise<void>): Promise<void> {
   await step().catch(async (cause: unknown) => {
