@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { fullFormOnly, isFullForm } from '../support/full-form.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 import { notesRenderer } from './notes.ts'
@@ -13,8 +14,11 @@ const defaults = chart.valuesFiles().get('default') ?? ''
 const again = 'run npm run generate -- chart, and look at the difference'
 
 for (const [name, file] of chart.valuesFiles()) {
-  test(`${name}: passes lint and matches its golden file`, { skip }, async () => {
+  test(`${name}: passes lint`, { skip: skip || (name !== 'production' && fullFormOnly) }, async () => {
     assert.match(await chart.lint(file), /0 chart\(s\) failed/)
+  })
+
+  test(`${name}: matches its golden file`, { skip }, async () => {
     const rendered = await chart.template(file)
     if (name === 'manifests') {
       assert.equal(chart.manifests(rendered), readFileSync(chart.manifestsFile, 'utf8'), again)
@@ -132,8 +136,11 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['metrics.auto=maybe', '/metrics/auto'],
     ['metrics.dashboard.enabled=auto', '/metrics/dashboard/enabled'],
   ]
+  // A path in the place of a message comes from the schema. The short form keeps those rows that protect data.
+  const isVariant = (place: string) => /^\/(?!persistence\/retention|pdb|backup\/recipients)/.test(place)
+  const selected = rejected.filter(([, place = '']) => isFullForm || !isVariant(place))
   await Promise.all(
-    rejected.map(async ([set = '', place = '']) => {
+    selected.map(async ([set = '', place = '']) => {
       await assert.rejects(chart.template(defaults, { set }), (error: Error) => error.message.includes(place), set)
     }),
   )
