@@ -15,6 +15,7 @@ import {
 } from '../../../test/support/archive.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { freePorts } from '../../../test/support/free-port.ts'
+import { fullFormOnly } from '../../../test/support/full-form.ts'
 import { LongLink } from '../../../test/support/long-link.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { hexId } from '../../base/bytes.ts'
@@ -141,7 +142,9 @@ describe('an archiver', () => {
   })
 
   for (const part of ['base', 'middle segment', 'first segment']) {
-    test(`does not resume a generation with a damaged ${part}`, async (t) => {
+    test(`does not resume a generation with a damaged ${part}`, {
+      skip: part === 'first segment' && fullFormOnly,
+    }, async (t) => {
       const directory = testDirectory(t)
       const archive = await openArchive(directory)
       await using first = startArchiver(archive, server.endpoints)

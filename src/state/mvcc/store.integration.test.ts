@@ -270,7 +270,7 @@ for (const kind of kinds) {
       for (const one of commands) await pair.run(one)
       await pair.finish()
     })
-    await fc.assert(property, { numRuns: isFullForm ? 150 : 50, seed: 7 })
+    await fc.assert(property, { numRuns: isFullForm ? 150 : 25, seed: 7 })
   })
 }
 

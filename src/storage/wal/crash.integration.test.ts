@@ -5,6 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isFullForm } from '../../../test/support/full-form.ts'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { SimulatedDisk, type Stop } from '../../../test/support/simulated/disk.ts'
 import { SeededEntropy } from '../../../test/support/simulated/entropy.ts'
@@ -18,8 +19,8 @@ import {
 import { crc32c } from '../../base/crc32c.ts'
 import { Wal, type WalOptions } from './wal.ts'
 
-const { SEED, SEEDS } = process.env
-const seeds = SEED === undefined ? Array.from({ length: Number(SEEDS ?? 150) }, (_, i) => i) : [Number(SEED)]
+const { SEED, SEEDS = isFullForm ? 150 : 50 } = process.env
+const seeds = SEED === undefined ? Array.from({ length: Number(SEEDS) }, (_, i) => i) : [Number(SEED)]
 const metadata = Buffer.from('cluster 1, member 2')
 
 /** One member across several restarts. */

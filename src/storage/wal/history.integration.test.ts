@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
+import { isFullForm } from '../../../test/support/full-form.ts'
 import { SimulatedClock } from '../../../test/support/simulated/clock.ts'
 import { temporaryDirectory } from '../../../test/support/temporary-directory.ts'
 import { sleep } from '../../platform/io/clock.ts'
@@ -122,7 +123,7 @@ test('the history returns the entries that the log holds, after any overwrites, 
         await wal.close()
       },
     ),
-    { numRuns: 40 },
+    { numRuns: isFullForm ? 40 : 15 },
   )
 })
 

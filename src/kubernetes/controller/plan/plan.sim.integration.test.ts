@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { asWanted, disturb, disturbance, settle, World } from '../../../../test/support/simulated/stateful-set.ts'
 import type { ObservedState } from '../model/observed.ts'
 import { plan } from './plan.ts'
@@ -35,7 +36,7 @@ test('under random faults the invariants hold and the membership converges', asy
       )
       assert.equal(world.clusters.size, 1)
     }),
-    { numRuns: 300 },
+    { numRuns: isFullForm ? 300 : 100 },
   )
 })
 
@@ -53,7 +54,7 @@ test('damaged members keep their IDs, and scaling never removes the last intact 
       world.replicas = replicas
       assert.ok(settle(world, 300, () => asWanted(world) && world.intactVoters.length === replicas))
     }),
-    { numRuns: 100 },
+    { numRuns: isFullForm ? 100 : 40 },
   )
 })
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import {
   asWanted,
   type Disturbance,
@@ -58,7 +59,7 @@ test('under random faults no old member runs next to a restored one, and a repea
       const id = world.requestRestore(0)
       assert.ok(id !== undefined && settle(world, 400, () => isRestored(world, id)))
     }),
-    { numRuns: 300 },
+    { numRuns: isFullForm ? 300 : 100 },
   )
 })
 

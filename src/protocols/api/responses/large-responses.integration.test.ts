@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import test from 'node:test'
 import { FakeCall, FakeStream, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
 import { putOf, TestEngine, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
+import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { defined } from '../../../base/assert.ts'
 import {
   DeleteRangeResponse,
@@ -127,7 +128,9 @@ for (const [name, asked] of Object.entries({
   'filtered keys': { minModRevision: 20 },
 })) {
   for (const [cached, valueCacheBytes] of Object.entries({ no: 0, some: 2_000_000, all: 20_000_000 })) {
-    test(`a range over ${name}, with ${cached} values cached, equals the plain response despite later writes`, async () => {
+    test(`a range over ${name}, with ${cached} values cached, equals the plain response despite later writes`, {
+      skip: name !== 'all keys' && cached !== 'some' && fullFormOnly,
+    }, async () => {
       const { fixture, memory, list } = await scene({ valueCacheBytes })
       const { chunks, want } = await list(asked as RangeRequestInit)
       const first = await nextChunk(chunks)

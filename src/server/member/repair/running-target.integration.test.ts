@@ -178,7 +178,9 @@ test('damaged members serve until a healthy peer returns, which then leads and r
 })
 
 for (const fault of ['findDamage', 'halt'] as const) {
-  test(`a member replaces a damaged WAL segment before it reopens, after ${fault}`, async () => {
+  test(`a member replaces a damaged WAL segment before it reopens, after ${fault}`, {
+    skip: fault === 'findDamage' && fullFormOnly,
+  }, async () => {
     await using cluster = await startHosts(['a', 'b', 'c'])
     const { b } = cluster
     const segment = await damageLog(b)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { cp, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
+import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { databasePath, etcdFilesOf, importedPath } from '../../../../test/support/starts/etcd-data-dir.ts'
 import { keysOf, put, type Start, self, withRunningMember } from '../../../../test/support/starts/member-on-disk.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
@@ -69,20 +70,32 @@ async function startNewSegment(directory: string): Promise<void> {
   await wal.close()
 }
 
-const copies: readonly { from: string; to?: string; engine: EngineKind; hasWalDir?: true; hasLongLog?: true }[] = [
+interface Copy {
+  readonly from: string
+  readonly to?: string
+  readonly engine: EngineKind
+  readonly hasWalDir?: true
+  readonly hasLongLog?: true
+  /** Repeats another row with another engine or layout. */
+  readonly isVariant?: true
+}
+
+const copies: readonly Copy[] = [
   { from: 'etcd/member', engine: 'rocksdb' },
-  { from: 'etcd/member', engine: 'memory', hasWalDir: true },
+  { from: 'etcd/member', engine: 'memory', hasWalDir: true, isVariant: true },
   { from: 'etcd/member/wal', to: 'member/wal', engine: 'memory' },
   { from: `etcd/${databasePath}`, to: databasePath, engine: 'memory' },
   { from: 'etcd/member', to: 'member/member', engine: 'memory' },
   { from: 'rocksdb/member', engine: 'rocksdb' },
-  { from: 'rocksdb/member', engine: 'rocksdb', hasLongLog: true },
-  { from: 'rocksdb/member', engine: 'memory', hasLongLog: true },
+  { from: 'rocksdb/member', engine: 'rocksdb', hasLongLog: true, isVariant: true },
+  { from: 'rocksdb/member', engine: 'memory', hasLongLog: true, isVariant: true },
   { from: 'memory/member', engine: 'memory', hasLongLog: true },
   { from: 'memory/member', engine: 'memory', hasWalDir: true },
 ]
-for (const { from, to = 'member', ...old } of copies) {
-  test(`${from} copied to ${to} of ${JSON.stringify(old)} fails the start, which changes nothing`, async (t) => {
+for (const { from, to = 'member', isVariant = false, ...old } of copies) {
+  test(`${from} copied to ${to} of ${JSON.stringify(old)} fails the start, which changes nothing`, {
+    skip: isVariant && fullFormOnly,
+  }, async (t) => {
     const config = newMember(t, old.engine, old.hasWalDir)
     await run(config, (host) => put(host, 'k', 'the mistake'))
     if (old.hasLongLog) await startNewSegment(join(config.dataDir, 'member/wal'))

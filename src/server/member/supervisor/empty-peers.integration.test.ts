@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { mock, test } from 'node:test'
+import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { startHosts, until } from '../../../../test/support/host-cluster.ts'
 import { assertExits, mount, raftPosition, startUnmounted } from '../../../../test/support/late-mounts.ts'
 import { keysOf } from '../../../../test/support/starts/member-on-disk.ts'
@@ -44,7 +45,9 @@ test('members that have never held a key exit, and the member with the data wait
   assert.deepEqual(await keysOf(c.host), await keysOf(a.host))
 })
 
-test('members that have never held a key change nothing on a member that meets them after its start', async () => {
+test('members that have never held a key change nothing on a member that meets them after its start', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b, c } = cluster
   const { peerUrls } = c.host.member.machine.membership.member(c.host.memberId) ?? assert.fail()

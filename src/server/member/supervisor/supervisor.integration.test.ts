@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { test } from 'node:test'
+import { fullFormOnly } from '../../../../test/support/full-form.ts'
 import { startHosts, type TestHost, until } from '../../../../test/support/host-cluster.ts'
 import { keysOf, put } from '../../../../test/support/starts/member-on-disk.ts'
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
@@ -61,7 +62,9 @@ for (const finding of [
   { kind: 'disputed', reason: 'a peer differs' },
   { kind: 'hashCompared', differs: true },
 ] as const) {
-  test(`a snapshot keeps the old state after the finding ${finding.kind}, even across a restart`, async () => {
+  test(`a snapshot keeps the old state after the finding ${finding.kind}, even across a restart`, {
+    skip: finding.kind !== 'disputed' && fullFormOnly,
+  }, async () => {
     await using cluster = await startHosts(['a', 'b', 'c'], shortLog)
     const { a, b } = cluster
     const { lastIndex } = b.host.member.consensus.status()
@@ -156,7 +159,9 @@ for (const [outcome, target] of [
   ['completes', 'repairs.json'],
   ['completes', 'state'],
 ] as const) {
-  test(`a repair counts once if the next start ${outcome} a swap that stopped before ${target}`, async () => {
+  test(`a repair counts once if the next start ${outcome} a swap that stopped before ${target}`, {
+    skip: target === 'state' && fullFormOnly,
+  }, async () => {
     await using cluster = await startHosts(['a', 'b', 'c'])
     const { b } = cluster
     const rename = (from: string, to: string) =>

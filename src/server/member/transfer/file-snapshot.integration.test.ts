@@ -8,6 +8,7 @@ import { eventually } from '../../../../test/support/eventually.ts'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
 import { dumpReplicatedRows } from '../../../../test/support/fixtures/state-machine.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
@@ -207,15 +208,16 @@ test('a damaged index checkpoint is dropped, and the rows are kept', async (t) =
   assert.equal(await received.checkpointStorage?.read(() => undefined), 'missing')
 })
 
-const hostileNames = [
+const hostileNames = ['../000001.sst', '000001.sst\n', 'IDENTITY']
+const furtherNames = [
   '../x.sst',
-  '../000001.sst',
   '/tmp/000001.sst',
   'a/000001.sst',
   '..',
   '',
-  '000001.sst\n',
   '000001.sst\0',
+  'LOCK',
+  ['000001.sst'],
 ]
 const rejected: readonly (readonly [string, (parcel: Parcel) => void, RegExp])[] = [
   ['a corrupt table file', flipIn(/sst$/), /\.sst is damaged: the block at offset \d+ fails its checksum$/],
@@ -230,7 +232,7 @@ const rejected: readonly (readonly [string, (parcel: Parcel) => void, RegExp])[]
   ['the same file twice', withFile('CURRENT'), /unexpected file named "CURRENT"/],
   ['an unknown format', ({ header }) => Object.assign(header, { format: 'v9' }), /unknown file format "v9"/],
   ['no applied record', ({ header }) => Object.assign(header, { applied: null }), /list of files is malformed/],
-  ...[...hostileNames, 'IDENTITY', 'LOCK', ['000001.sst']].map(
+  ...[...hostileNames, ...(isFullForm ? furtherNames : [])].map(
     (name) => [`a file named ${JSON.stringify(name)}`, withFile(name), /unexpected file named/] as const,
   ),
 ]

@@ -18,6 +18,7 @@ import {
   tinySteps,
   yieldToLoop,
 } from '../../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { defined } from '../../../base/assert.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -115,7 +116,7 @@ function change({ store }: Pick<TestStore, 'store'>, draw: Draw): void {
   } else store.applyPut(put())
 }
 
-for (let seed = 1; seed <= 12; seed++) {
+for (let seed = 1; seed <= (isFullForm ? 12 : 3); seed++) {
   test(`starting from a checkpoint equals starting from rows, across writes, compactions and crashes (seed ${seed})`, async () => {
     const draw = draws(seed)
     const checkpointStorage = new TestCheckpoint()

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { defined } from '../../../base/assert.ts'
 import { hashKey } from './key-hash.ts'
 import { DroppedRows, KeyIndex, newestRecord, notFound } from './key-index.ts'
@@ -96,7 +97,7 @@ function compactAll(index: KeyIndex, revision: number): number {
   return dropped.mains.length
 }
 
-for (const seed of [1, 2, 3]) {
+for (const seed of isFullForm ? [1, 2, 3] : [1]) {
   test(`the index matches a sorted list of all versions over thousands of keys (seed ${seed})`, () => {
     const draw = draws(seed)
     const index = new KeyIndex()

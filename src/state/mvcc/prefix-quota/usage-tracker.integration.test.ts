@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { putOf, rangeOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { QuotaLimits } from '../../../generated/keelson/quota.ts'
 import { KeyValue } from '../../../generated/mvccpb/kv.ts'
 import { quotasMax } from '../../prefix-quota/quota-check.ts'
@@ -157,7 +158,7 @@ test('usage and rejections match a model that recounts all keys, through rollbac
     }
     await subject.real.store.close()
   })
-  await fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: isFullForm ? 300 : 150 })
   assert.ok(rejectedTxns > 0)
 })
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
 import { rangeOf, TestStore, tinySteps } from '../../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { defined } from '../../../base/assert.ts'
 import { inRange, keyRange } from '../../../base/bytes.ts'
 import { Model, type ModelRow } from '../model.fixture.ts'
@@ -242,6 +243,6 @@ for (const { name, valueCacheBytes, steps: sizes = defaultStepSizes, ...clients 
       for (const one of steps) await scene.run(one)
       await scene.finish()
     })
-    await fc.assert(property, { numRuns: 80, seed: 11 })
+    await fc.assert(property, { numRuns: isFullForm ? 80 : 30, seed: 11 })
   })
 }

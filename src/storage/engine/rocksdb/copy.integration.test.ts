@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { appendFile, copyFile, mkdir, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { RowCounter, readApplied } from '../applied.ts'
 import type { Engine } from '../engine.ts'
@@ -33,7 +34,7 @@ test('a copy taken during writes, flushes and merges holds exactly the state tha
   const repeat = async (step: () => Promise<void>): Promise<void> => {
     for (let steps = 0; isCopying && steps < 30; steps++) await step()
   }
-  for (let round = 0; round < 15; round++) {
+  for (let round = 0; round < (isFullForm ? 15 : 5); round++) {
     isCopying = true
     const load = Promise.all([repeat(() => engine.write(batchOf(++index))), repeat(() => engine.compact())])
     const directory = join(root, `${round}`)

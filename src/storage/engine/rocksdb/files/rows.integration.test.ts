@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { compiledUrl } from '../../../../../test/support/compiled.ts'
+import { isFullForm } from '../../../../../test/support/full-form.ts'
 import { Random } from '../../../../../test/support/random.ts'
 import { testDirectory } from '../../../../../test/support/temporary-directory.ts'
 import { realFiles } from '../../../../platform/io/real-files.ts'
@@ -37,7 +38,7 @@ function drawWrite(random: Random): WriteOp {
   return { key, value: random.chance(0.4) ? undefined : Buffer.alloc(random.below(2_000), pattern) }
 }
 
-for (const seed of [1, 2, 3]) {
+for (const seed of isFullForm ? [1, 2, 3] : [1]) {
   test(`the rows of overlapping tables and logs are counted as RocksDB counts them (seed ${seed})`, async (t) => {
     const random = new Random(seed)
     await using engine = await openRocksDb(testDirectory(t), { writeBufferBytes: 64 << 10 })
