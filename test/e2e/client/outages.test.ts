@@ -5,6 +5,7 @@ import { describe, test } from 'node:test'
 import type { Client, OutageOptions } from '../../../src/client/index.ts'
 import { TestServer } from '../../../src/testing/test-server.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 const patient = { requestTimeoutMs: 60_000 }
 const until = (what: string, isDone: () => boolean) => eventually(what, () => isDone() || undefined)
@@ -73,7 +74,9 @@ const outages: readonly {
 
 describe('outages', { concurrency: true }, () => {
   for (const { name, members, cause, begin, end } of outages) {
-    test(`each handler is called once when ${name}, and once when the outage ends`, async () => {
+    test(`each handler is called once when ${name}, and once when the outage ends`, {
+      skip: name !== 'the quorum is lost' && fullFormOnly,
+    }, async () => {
       await using server = await TestServer.start({ members })
       const client = server.client()
       const stop = new AbortController()

@@ -61,7 +61,7 @@ const columns: readonly Column[] = [false, true].flatMap((hasTokens) => [
   { ...faults[hasTokens ? 1 : 2], used: 'follower', failed: 'follower', hasTokens, isBalanced: true },
 ])
 
-/** `skipVariants` leaves one column for each failure, the one with expiring tokens. */
+/** `skipVariants` leaves one column: a leader that is cut off from its peers, with expiring tokens. */
 export function defineFailoverTable(
   product: string,
   start: StartCluster,
@@ -72,7 +72,8 @@ export function defineFailoverTable(
       const tokens = column.hasTokens ? 'with expiring tokens' : 'without tokens'
       const place = column.isBalanced ? 'behind a load balancer' : 'in use'
       const name = `everything works again when the ${column.used} ${place} ${column.failure}, ${tokens}`
-      test(name, { timeout: 300_000, skip: !column.hasTokens && skipVariants }, (t) => checkColumn(t, start, column))
+      const isVariant = !column.hasTokens || column.fault !== 'isolate'
+      test(name, { timeout: 300_000, skip: isVariant && skipVariants }, (t) => checkColumn(t, start, column))
     }
   })
 }
