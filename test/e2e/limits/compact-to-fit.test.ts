@@ -10,7 +10,7 @@ import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } fr
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
@@ -57,7 +57,7 @@ async function assertKeptWhatFits(cluster: TestCluster, quotaBytes: number): Pro
   assert.ok(dbSizeInUse > 0.65 * quotaBytes, `only ${dbSizeInUse} bytes are in use`)
 }
 
-test('clients write twenty times the quota through leader changes, and a connected archiver has no gap', async (t) => {
+test('clients write many times the quota through leader changes, and a connected archiver has no gap', async (t) => {
   await using cluster = await startCluster({ args: flags(2 * MiB) })
   const archive = await openArchive(testDirectory(t))
   let lostConnections = 0
@@ -70,7 +70,8 @@ test('clients write twenty times the quota through leader changes, and a connect
   await running.catchUp()
   await cluster.member(0).client.put('watched', 'now')
   await running.catchUp()
-  assert.ok((await moveLeaderDuring(cluster, writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB }))) > 1)
+  const writing = writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB }, isFullForm ? 20 : 8)
+  assert.ok((await moveLeaderDuring(cluster, writing, isFullForm ? 10 : 3)) > 1)
   await assertKeptWhatFits(cluster, 2 * MiB)
   await running.catchUp()
   // The events in flight are lost with a connection, and can be more than this quota's whole history.
@@ -86,7 +87,7 @@ test('clients write twenty times the quota through leader changes, and a connect
   )
 })
 
-test('current values that fill the quota raise NOSPACE, and all history stays', async () => {
+test('current values that fill the quota raise NOSPACE, and all history stays', full, async () => {
   await using cluster = await startCluster({ members: 1, args: flags(MiB) })
   const { client, running } = cluster.member(0)
   await client.put('key', 'first')
@@ -241,7 +242,9 @@ async function restore(snapshot: string, ...more: string[]): Promise<{ cluster: 
   return { cluster, output }
 }
 
-test('if-new stays active through a forced new cluster and a restore, which says how to preserve the history', async (t) => {
+test('if-new stays active through a forced new cluster and a restore, which says how to preserve the history', {
+  skip: fullFormOnly,
+}, async (t) => {
   const snapshot = join(testDirectory(t), 'snapshot.db')
   await using cluster = await startCluster({ members: 1, args: flags(MiB) })
   const member = cluster.member(0)

@@ -10,7 +10,7 @@ const entry = '{"key":"k","value":"v"}'
 const pastLimit = /exceeds the limit of [\d,]+ fields and list items/
 
 for (const [what, name, content, message, skip] of [
-  ['JSON past the item limit', 'keys.json', () => `[${'0,'.repeat(12_000_001)}0]`, pastLimit, false],
+  ['JSON past the item limit', 'keys.json', () => `[${'0,'.repeat(12_000_001)}0]`, pastLimit, fullFormOnly],
   ['JSON whose syntax tree does not fit', 'keys.json', () => `[${`${entry},`.repeat(400_000)}0]`, /more memory/, false],
   ['JSON Lines past the item limit', 'keys.jsonl', () => `${entry}\n`.repeat(4_000_001), pastLimit, fullFormOnly],
   ['YAML with lone CRs past the item limit', 'keys.yaml', () => '- a\r'.repeat(10_000_000), pastLimit, fullFormOnly],

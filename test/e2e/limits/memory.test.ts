@@ -53,7 +53,9 @@ async function smallMember(dataDir: string) {
   }
 }
 
-test('small keys raise NOSPACE; then the member restarts, reads, deletes and recovers', async () => {
+test('small keys raise NOSPACE; then the member restarts, reads, deletes and recovers', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   let written: number
   {
@@ -125,12 +127,12 @@ test('revisions raise NOSPACE, and a compaction ends it', { skip: fullFormOnly }
   await eventually('the alarm is disarmed', () => member.client.put('after', 'v'))
 })
 
-test('deleting all keys in one request and compacting at that revision ends NOSPACE', {
-  skip: fullFormOnly,
-}, async () => {
+test('deleting all keys in one request and compacting at that revision ends NOSPACE', async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
+  await member.server.waitForLine(({ msg }) => msg.includes('the memory limit is too low'))
   await member.fill((i) => keyOf(i).padEnd(10_000, 'x'), 0n, 20)
+  await member.server.waitForLine(({ msg }) => msg.includes('used up the memory budget'))
   await member.client.call(methods.deleteRange, all, { deadlineMs: 120_000 })
   await member.compact()
   await eventually('the alarm is disarmed', () => member.client.put('after', 'v'))

@@ -13,7 +13,7 @@ import { startCluster, type TestCluster } from '../../support/cluster.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
@@ -65,11 +65,12 @@ test('three members enforce quotas alike', async (t) => {
     assert.deepEqual([set.status, set.stdout], [0, 'Quota of /a/ set\n'])
     assert.match(set.stderr, /already uses 2 keys, above the limit of 1.*--write-bytes-per-second 1 MiB no longer/s)
     assert.match((await ctl('quota', 'list')).stdout, /^\/a\/ +10 B of 2 GiB \(0%\) +2 of 1 \(200%\) +no limit$/m)
-    for (const [flag, value] of [
+    const badLimits = [
       ['--bytes', '0'],
       ['--keys', '-1'],
       ['--write-bytes-per-second', 'fast'],
-    ] as const) {
+    ] as const
+    for (const [flag, value] of isFullForm ? badLimits : badLimits.slice(0, 1)) {
       const { status, stderr } = await ctl('quota', 'set', '/a/', flag, value)
       assert.ok(status !== 0 && stderr.includes(`"${value}"`) && stderr.includes('expected'), stderr)
     }
@@ -229,7 +230,9 @@ test('quotas leave a cluster with its backups', async (t) => {
     assert.deepEqual(await usage(other), { 'ann/': [1, 6], 'bob/': [0, 0] })
   })
 
-  await t.test('import, both reverts and the mirror wait for a write rate, and finish once it is lifted', async () => {
+  await t.test('import, both reverts and the mirror wait for a write rate, and finish once it is lifted', {
+    skip: fullFormOnly,
+  }, async () => {
     const location = `${data.path}/bulk/`
     const { revision } = (
       await client.kv.txn({ success: ['slow/live', 'slow/archived'].map((key) => op.put(key, 'x')) })
@@ -268,7 +271,9 @@ test('quotas leave a cluster with its backups', async (t) => {
     assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
   })
 
-  await t.test('both reverts delete first if that makes room, and delete nothing if it does not', async () => {
+  await t.test('both reverts delete first if that makes room, and delete nothing if it does not', {
+    skip: fullFormOnly,
+  }, async () => {
     const location = `${data.path}/renamed/`
     const replaceAll = async (sizes: Record<string, number>): Promise<void> => {
       await client.kv.delete('full/', { prefix: true })

@@ -62,7 +62,9 @@ test('leaked client connections leave descriptors for storage and probes', linux
 })
 
 for (const output of ['stdout', 'a named pipe']) {
-  test(`a stalled reader of the log on ${output} does not block the member`, linuxOnly, async (t) => {
+  test(`a stalled reader of the log on ${output} does not block the member`, {
+    skip: (output !== 'stdout' && fullFormOnly) || linuxOnly.skip,
+  }, async (t) => {
     await using data = await temporaryDirectory()
     const pipe = join(data.path, 'pipe')
     assert.equal(spawnSync('mkfifo', [pipe]).status, 0)

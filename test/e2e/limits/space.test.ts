@@ -7,6 +7,7 @@ import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/main
 import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess, type LogLine } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -71,7 +72,9 @@ test('over the quota all members reject growth, until a compaction frees space a
   await cluster.assertConsistent()
 })
 
-test('--auto-disarm-nospace=false: the alarm must be disarmed manually, as in etcd', async () => {
+test('--auto-disarm-nospace=false: the alarm must be disarmed manually, as in etcd', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const args = ['--quota-backend-bytes=1000000', '--auto-disarm-nospace=false']
   await using server = await KeelsonProcess.start({ dataDir: data.path, args })
@@ -89,7 +92,9 @@ test('--auto-disarm-nospace=false: the alarm must be disarmed manually, as in et
   await client.put('k', 'x')
 })
 
-test('the log and doctor name the limit that raised the alarm, also at another member and after a restart', async () => {
+test('the log and doctor name the limit that raised the alarm, also at another member and after a restart', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 2, args: ['--quota-backend-bytes=1000000'] })
   const raiser = cluster.member(0)
   const other = cluster.member(1)
