@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { MemberListResponse } from '../../../src/generated/etcdserverpb/cluster.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { serve } from '../../support/peer/serve.ts'
 
 const lone = { members: 1, args: ['--strict-reconfig-check=false'] }
@@ -28,7 +29,7 @@ test('a joining member skips a web server, a cluster that rejects it and an unre
   assert.equal(members.length, 2)
 })
 
-test('a member that lost its data exits with code 7, even with --join', async () => {
+test('a member that lost its data exits with code 7, even with --join', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const [wiped] = await cluster.followers()
   assert.ok(wiped !== undefined)

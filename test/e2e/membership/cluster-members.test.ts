@@ -141,7 +141,9 @@ test('a member that joined with --join restarts without the flag', { skip: fullF
   await cluster.assertConsistent()
 })
 
-test('a member responds to its own removal, even if it only learns of it from its peers', async () => {
+test('a member responds to its own removal, even if it only learns of it from its peers', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 5, proxied: true, args: ['--strict-reconfig-check=false'] })
   const leader = await cluster.leader()
   const [first, second, third] = await cluster.followers()

@@ -13,6 +13,7 @@ import { MemberListResponse } from '../../../src/generated/etcdserverpb/cluster.
 import { methods } from '../../support/client.ts'
 import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 test('exit codes: 3 for a member of another cluster, 4 for a removed member, 5 for a mismatched member list', async () => {
   await using cluster = await startCluster()
@@ -50,7 +51,9 @@ test('exit codes: 3 for a member of another cluster, 4 for a removed member, 5 f
   assert.match(removed.transcript(), /the member has been permanently removed from the cluster/)
 })
 
-test('a member that lost its data directory exits with code 7, so that no acknowledged write is lost', async () => {
+test('a member that lost its data directory exits with code 7, so that no acknowledged write is lost', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const leader = await cluster.leader()
   const [forgetful, behind] = await cluster.followers()

@@ -9,6 +9,7 @@ import { supportedLevel } from '../../../src/state/cluster/protocol-level.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 async function versions(url: string): Promise<unknown> {
   return (await fetch(`${url}/version`)).json()
@@ -28,7 +29,7 @@ function waitForVersions(cluster: TestCluster, wanted: object): Promise<true> {
   })
 }
 
-test('a new cluster has version 3.0 until its last member has started', async () => {
+test('a new cluster has version 3.0 until its last member has started', { skip: fullFormOnly }, async () => {
   await using cluster = await TestCluster.create()
   const [first] = await Promise.all([cluster.member(0).start(), cluster.member(1).start()])
   const initial = await first.waitForLine(({ msg }) => msg === 'set initial cluster version')
@@ -38,7 +39,9 @@ test('a new cluster has version 3.0 until its last member has started', async ()
   for (const member of cluster.members) assert.equal((await member.status()).storageVersion, '3.7.0')
 })
 
-test('a downgrade is validated, enabled on every member, kept across a restart and canceled', async () => {
+test('a downgrade is validated, enabled on every member, kept across a restart and canceled', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const of37 = { etcdserver: '3.7.1', etcdcluster: '3.7.0', storage: '3.7.0' }
   await waitForVersions(cluster, of37)

@@ -31,7 +31,9 @@ async function retryUnavailable<T>(call: () => Promise<T>): Promise<T> {
   }
 }
 
-test('three members: each serves writes and linearizable reads, and all hold the same data', async () => {
+test('three members: each serves writes and linearizable reads, and all hold the same data', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ proxied: true })
   // Each key gets only one value, because a write that has timed out may still be applied later.
   for (const { client, name } of cluster.members) {
@@ -75,29 +77,48 @@ test('three members: each serves writes and linearizable reads, and all hold the
   await cluster.assertConsistent()
 })
 
-test('three members: kill -9 of the leader causes an election and loses no acknowledged write', async (t) => {
+test('three members survive the loss of their leader', async (t) => {
   await using cluster = await startCluster()
-  const leader = await cluster.leader()
-  const [follower] = await cluster.followers()
-  assert.ok(follower !== undefined)
-  for (let i = 0; i < 50; i++) await leader.client.put(`before/${i}`, 'x')
-  await leader.kill()
-  t.diagnostic(`failover: a write after ${Math.round(await untilWritten(follower, 'after'))} ms`)
-  const { count } = await follower.client.call(methods.range, { key: 'before/', rangeEnd: 'before0', countOnly: true })
-  assert.equal(count, 50)
-  await leader.start()
-  assert.notEqual(await cluster.leader(), leader)
-  await cluster.assertConsistent()
 
-  // Kill all members, and restart them without any cluster flags.
-  await Promise.all(cluster.members.map((member) => member.kill()))
-  for (const member of cluster.members) member.args = []
+  await t.test('SIGTERM transfers the leadership, in one term and without an election timeout', async (t) => {
+    const leader = await cluster.leader()
+    const [follower] = await cluster.followers()
+    assert.ok(follower !== undefined)
+    const { raftTerm } = await leader.status()
+    const startMs = performance.now()
+    assert.deepEqual(await leader.stop(), { code: 0, signal: null })
+    await follower.client.put('after', 'x')
+    t.diagnostic(`stopped, and a write elsewhere, after ${Math.round(performance.now() - startMs)} ms`)
+    await cluster.leader()
+    assert.equal((await follower.status()).raftTerm, raftTerm + 1)
+  })
+
   await cluster.startAll()
-  await cluster.member(1).client.put('again', 'x')
-  await cluster.assertConsistent()
+
+  await t.test('kill -9 of the leader causes an election and loses no acknowledged write', async (t) => {
+    const leader = await cluster.leader()
+    const [follower] = await cluster.followers()
+    assert.ok(follower !== undefined)
+    for (let i = 0; i < 50; i++) await leader.client.put(`before/${i}`, 'x')
+    await leader.kill()
+    t.diagnostic(`failover: a write after ${Math.round(await untilWritten(follower, 'after'))} ms`)
+    const before = { key: 'before/', rangeEnd: 'before0', countOnly: true }
+    const { count } = await follower.client.call(methods.range, before)
+    assert.equal(count, 50)
+    await leader.start()
+    assert.notEqual(await cluster.leader(), leader)
+    await cluster.assertConsistent()
+
+    // Kill all members, and restart them without any cluster flags.
+    await Promise.all(cluster.members.map((member) => member.kill()))
+    for (const member of cluster.members) member.args = []
+    await cluster.startAll()
+    await cluster.member(1).client.put('again', 'x')
+    await cluster.assertConsistent()
+  })
 })
 
-test('a watch and a lease on a follower survive the loss of the leader', async () => {
+test('a watch and a lease on a follower survive the loss of the leader', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster()
   const leader = await cluster.leader()
   const [follower] = await cluster.followers()
@@ -134,20 +155,6 @@ test('a watch and a lease on a follower survive the loss of the leader', async (
   assert.ok(left > 0 && left <= ttl + 1, `${left} s left`)
   keepAlive.cancel()
   await eventually('the lease expires', async () => ((await client.get('held')) === undefined ? true : undefined))
-})
-
-test('SIGTERM makes the leader transfer leadership, in one term and without an election timeout', async (t) => {
-  await using cluster = await startCluster()
-  const leader = await cluster.leader()
-  const [follower] = await cluster.followers()
-  assert.ok(follower !== undefined)
-  const { raftTerm } = await leader.status()
-  const startMs = performance.now()
-  assert.deepEqual(await leader.stop(), { code: 0, signal: null })
-  await follower.client.put('after', 'x')
-  t.diagnostic(`stopped, and a write elsewhere, after ${Math.round(performance.now() - startMs)} ms`)
-  await cluster.leader()
-  assert.equal((await follower.status()).raftTerm, raftTerm + 1)
 })
 
 test('a paused leader does not expire a lease that was renewed during the pause', { skip: fullFormOnly }, async () => {

@@ -11,6 +11,7 @@ import { TestClient } from '../../support/client.ts'
 import { startDnsServer } from '../../support/dns-server.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -92,16 +93,16 @@ test('a restarted member regains the quorum whatever DNS does', { skip }, async 
     zone.silent.add(2)
     await restart(1)
   })
-  await t.test('no name gets a response', async () => {
+  await t.test('no name gets a response', { skip: fullFormOnly }, async () => {
     zone.silent = new Set([0, 1, 2])
     await restart(1)
   })
-  await t.test('a name points to a new address', async () => {
+  await t.test('a name points to a new address', { skip: fullFormOnly }, async () => {
     zone.silent = new Set([2])
     zone.addresses[1] = '127.0.0.2'
     await restart(1)
   })
-  await t.test('a name still points to the old address', async () => {
+  await t.test('a name still points to the old address', { skip: fullFormOnly }, async () => {
     await kill(1)
     await start(1, '127.0.0.1')
   })

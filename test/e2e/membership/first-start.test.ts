@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync } from 'node:fs'
 import { test } from 'node:test'
-import { startCluster } from '../../support/cluster.ts'
+import { startCluster, TestCluster } from '../../support/cluster.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 test('a start that fails on a port or a file founds no cluster, and the corrected command joins', async () => {
@@ -10,13 +11,14 @@ test('a start that fails on a port or a file founds no cluster, and the correcte
   const first = await cluster.leader()
   await first.client.put('k', 'v')
   const second = await cluster.newMember()
-  for (const [flag, error] of [
+  const mistakes = [
     [`--listen-peer-urls=${first.peerUrl}`, /already in use/],
     [`--listen-client-urls=${first.clientUrl}`, /already in use/],
     [`--listen-metrics-urls=${first.clientUrl}`, /already in use/],
     ['--audit-log=/dev/null/audit', /cannot open --audit-log/],
     ['--wal-dir=/dev/null/wal', /ENOTDIR/],
-  ] as const) {
+  ] as const
+  for (const [flag, error] of isFullForm ? mistakes : mistakes.slice(0, 1)) {
     const failed = second.spawn([flag])
     assert.equal((await second.ended()).code, 1)
     assert.match(failed.transcript(), error)
@@ -27,7 +29,9 @@ test('a start that fails on a port or a file founds no cluster, and the correcte
   assert.doesNotMatch(joined.transcript(), /ignoring --join/)
 })
 
-test('doctor reports two clusters, even with equal IDs, and an ignored --join gets a warning', async () => {
+test('doctor reports two clusters, even with equal IDs, and an ignored --join gets a warning', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 1 })
   const first = await cluster.leader()
   const second = await cluster.newMember()
@@ -54,12 +58,12 @@ test('doctor reports two clusters, even with equal IDs, and an ignored --join ge
 })
 
 test('Unix sockets may lie next to a new data directory, and a kill leaves none in the way', async () => {
-  await using cluster = await startCluster({ members: 1 })
-  const member = await cluster.leader()
+  await using cluster = await TestCluster.create({ members: 1 })
+  const member = cluster.member(0)
   const run = `${member.dataDir}-run`
   for (let starts = 0; starts < 2; starts++) {
-    await member.kill()
     await member.start([`--data-dir=${run}/data`, `--listen-peer-urls=unix://${run}/peer`])
     assert.ok(existsSync(`${run}/peer`))
+    await member.kill()
   }
 })
