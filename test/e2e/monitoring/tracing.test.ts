@@ -124,7 +124,9 @@ function spanPaths(spans: readonly ReceivedSpan[], parentId: string, way = ''): 
   })
 }
 
-test("one trace follows a put to every member's WAL and state machine, whichever member received it", async () => {
+test("one trace follows a put to every member's WAL and state machine, whichever member received it", {
+  skip: fullFormOnly,
+}, async () => {
   const collector = await startCollector()
   try {
     await using cluster = await TestCluster.create()
@@ -170,7 +172,7 @@ test("one trace follows a put to every member's WAL and state machine, whichever
   }
 })
 
-test('calls without a traced caller are sampled at the configured rate', async () => {
+test('calls without a traced caller are sampled at the configured rate', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   const collector = await startCollector()
   try {
