@@ -48,28 +48,22 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     assert.equal(await run(project, 'node', 'example.mjs'), output)
   })
 
-  await t.test("npm's overrides replace a dependency of each program, also once it has a code cache", async () => {
+  await t.test('a replaced dependency takes effect in each program, also once it has a code cache', async () => {
     const replaced = { convict: ['keelson', '--version'], '@grpc/grpc-js': ['keelsonctl', 'version'] } as const
     const runInstalled = ([name, arg]: readonly [string, string]) => run(project, `node_modules/.bin/${name}`, arg)
-    const overrides: Record<string, string> = {}
+    const forks = new Map<string, string>()
     for (const [name, command] of Object.entries(replaced)) {
       await runInstalled(command)
       const fork = await mkdtemp(join(home, 'fork-'))
       await writeFile(join(fork, 'package.json'), JSON.stringify({ name, version: '99.0.0' }))
       await writeFile(join(fork, 'index.js'), `console.log('fork of ${name}'); process.exit()`)
-      overrides[name] = `file:${join(fork, (await run(fork, 'npm', 'pack', '--silent')).trim())}`
+      forks.set(name, fork)
     }
-    const manifest = join(project, 'package.json')
-    const original = await readFile(manifest, 'utf8')
-    const reinstall = async (text: string): Promise<void> => {
-      await writeFile(manifest, text)
-      for (const name of ['package-lock.json', 'node_modules']) await rm(join(project, name), { recursive: true })
-      await run(project, 'npm', 'install')
-    }
-    await reinstall(JSON.stringify({ ...JSON.parse(original), overrides }))
+    if (isFullForm) await installOverrides(machine, project, forks)
+    else await replaceInPlace(project, forks)
     for (const [name, command] of Object.entries(replaced))
       assert.equal(await runInstalled(command), `fork of ${name}\n`)
-    if (isFullForm) await reinstall(original)
+    if (isFullForm) await installOverrides(machine, project, new Map())
   })
 
   await t.test('output without a source is not packed', { skip: fullFormOnly }, () => {
@@ -107,6 +101,30 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     )
   }
 })
+
+/** The directory of the package that replaces each dependency. */
+type Forks = ReadonlyMap<string, string>
+
+/** Installs the project again, with npm's `overrides` set to exactly these forks. */
+async function installOverrides({ run }: Machine, project: string, forks: Forks): Promise<void> {
+  const overrides: Record<string, string> = {}
+  for (const [name, fork] of forks)
+    overrides[name] = `file:${join(fork, (await run(fork, 'npm', 'pack', '--silent')).trim())}`
+  const manifest = join(project, 'package.json')
+  await writeFile(manifest, JSON.stringify({ ...JSON.parse(await readFile(manifest, 'utf8')), overrides }))
+  for (const name of ['package-lock.json', 'node_modules']) await rm(join(project, name), { recursive: true })
+  await run(project, 'npm', 'install')
+}
+
+/** Puts the forks where npm's `overrides` would, without the cost of a second installation. */
+async function replaceInPlace(project: string, forks: Forks): Promise<void> {
+  for (const [name, fork] of forks) {
+    const nested = join(project, 'node_modules/keelson/node_modules', name)
+    const installed = existsSync(nested) ? nested : join(project, 'node_modules', name)
+    await rm(installed, { recursive: true })
+    await cp(fork, installed, { recursive: true })
+  }
+}
 
 async function checkVoyagerCluster(
   t: TestContext,
