@@ -11,6 +11,7 @@ import { appliedKey, encodeApplied, RowCounter } from '../../../src/storage/engi
 import { openEngine } from '../../../src/storage/engine/open.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { defaultLimitMs } from '../../support/deadline.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { container, pauseContainer, lacksPidNamespaces as skip } from '../../support/pid-namespace.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -28,7 +29,7 @@ async function contentOf(folder: string): Promise<readonly string[]> {
 
 for (const engine of ['memory', 'rocksdb'] as const) {
   test(`${engine}: a second container on the same volume changes nothing, and the first loses nothing`, {
-    skip,
+    skip: (engine === 'memory' && fullFormOnly) || skip,
   }, async () => {
     await using volume = await temporaryDirectory()
     const dataDir = join(volume.path, 'data')

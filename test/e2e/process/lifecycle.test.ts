@@ -5,6 +5,7 @@ import { request } from 'node:http'
 import { test } from 'node:test'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess, type LogLine } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -36,7 +37,9 @@ test('SIGTERM with open streams and writes in flight exits with code 0 and loses
   for (const key of answered) assert.ok(await reader2.get(key), `lost ${key}`)
 })
 
-test('a restart preserves revisions, versions, leases, compaction, and cluster and member ids', async () => {
+test('a restart preserves revisions, versions, leases, compaction, and cluster and member ids', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const before = await (async () => {
     await using server = await KeelsonProcess.start({ dataDir: data.path })
@@ -108,7 +111,7 @@ test('the client port serves HTTP/1 and gRPC, and the metrics port serves health
   assert.equal((await get('/version', metricsUrl)).status, 404)
 })
 
-test('the JSON gateway and gRPC read and write the same data', async () => {
+test('the JSON gateway and gRPC read and write the same data', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   const post = async (path: string, body: unknown) => {
@@ -163,7 +166,9 @@ test('with a separate HTTP URL, the client URL serves only gRPC', async () => {
   await client.put('k', 'x')
 })
 
-test('a compaction interrupted by a stop is finished and logged after the restart', async () => {
+test('a compaction interrupted by a stop is finished and logged after the restart', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const finished = ({ msg }: LogLine): boolean => msg === 'finished scheduled compaction'
   {

@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { reportStart } from '../../../src/platform/process/systemd-status.ts'
 import { silentLogger } from '../../../src/platform/telemetry/log.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { NotifySocket, notifySocketMissing, type SystemdNotification } from '../../support/notify-socket.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -30,7 +31,7 @@ test("the member's own process notifies systemd when it is ready and when it sto
 })
 
 test('a start without peers reports that it waits, and does not extend the timeout', {
-  skip: notifySocketMissing,
+  skip: fullFormOnly || notifySocketMissing,
 }, async () => {
   await using data = await temporaryDirectory()
   await using systemd = await NotifySocket.open()
