@@ -13,6 +13,7 @@ import { methods, StreamReader, TestClient } from '../../support/client.ts'
 import { etcdctl, etcdctlMissing, etcdctlStream } from '../../support/etcdctl.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -107,7 +108,7 @@ test('with TLS on both sides, users keep their identity through a proxy that has
   const url = 'https://127.0.0.1:0'
   await using member = await KeelsonProcess.start({
     dataDir: join(path, 'data'),
-    args: [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, ...shown],
+    args: [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, '--bcrypt-cost=4', ...shown],
   })
   const upstream = [`--endpoints=https://${member.endpoint}`, `--cacert=${ca}`]
   await assertStartFails(
@@ -137,7 +138,9 @@ test('with TLS on both sides, users keep their identity through a proxy that has
   }
 })
 
-test("etcdctl's watch continues after a member's restart has invalidated its token", async (t) => {
+test("etcdctl's watch continues after a member's restart has invalidated its token", {
+  skip: fullFormOnly,
+}, async (t) => {
   const missing = etcdctlMissing()
   if (missing !== undefined) return t.skip(missing)
   await using data = await temporaryDirectory()
@@ -170,5 +173,6 @@ test("conflicting flags are rejected with etcd's messages", async () => {
     { args: ['--experimental-leasing-prefix=l'], want: /not supported/ },
     { args: ['--nonsense'], want: /unknown flag: --nonsense/ },
   ]
-  for (const { args, want } of rows) await assertStartFails(KeelsonProcess.startProxy('grpc-proxy', args), want)
+  for (const { args, want } of isFullForm ? rows : rows.slice(0, 1))
+    await assertStartFails(KeelsonProcess.startProxy('grpc-proxy', args), want)
 })
