@@ -1,7 +1,8 @@
 import test from 'node:test'
+import { isFullForm } from '../support/full-form.ts'
 import { fuzzOnce } from '../support/rpc/fuzz.ts'
 
-const conversations = 5_000
+const conversations = isFullForm ? 5_000 : 1_000
 
 test('corrupted conversations cause no exceptions and no leaks', () => {
   for (let seed = 1; seed <= conversations; seed++) {

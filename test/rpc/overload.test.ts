@@ -8,6 +8,7 @@ import { WatchService } from '../../src/generated/etcdserverpb/watch.ts'
 import { LockService } from '../../src/generated/v3lockpb/v3lock.ts'
 import { type BidiStream, hostService, type UnaryCall } from '../../src/protocols/api/calls/service.ts'
 import { ErrorCode, Flag, FrameType, readUint31, Setting } from '../../src/protocols/rpc/http2/frames.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import { frame, limits, RawConnection, resetsOf, uint32 } from '../support/rpc/raw-connection.ts'
 
 const MiB = 1024 * 1024
@@ -103,7 +104,9 @@ for (const [count, valueBytes] of [
   [100, 1_500_000],
   [8000, 5_000],
 ] as const) {
-  test(`${count} puts of ${valueBytes} bytes wait through flow control, and none is rejected`, () => {
+  test(`${count} puts of ${valueBytes} bytes wait through flow control, and none is rejected`, {
+    skip: count !== 2000 && fullFormOnly,
+  }, () => {
     const { raw, memory, calls, statuses, client, put, sendAll } = scene()
     for (let i = 0; i < count; i++) put(valueBytes)
     for (sendAll(); calls.length > 0; sendAll()) for (const call of calls.splice(0)) call.reply({})
