@@ -6,7 +6,11 @@ import { spawnSync } from 'node:child_process'
 import { readRocksDbVersion } from '../../src/storage/engine/rocksdb/loader.ts'
 import { addImageEngine, buildImageEngine, imageEngineVersion, removeImageEngine } from '../support/image-engine.ts'
 
-const engineTests = ['src/storage/engine', 'src/server/salvage', 'src/server/member/start/restore-procedures.integration.test.ts']
+const engineTests = [
+  'src/storage/engine',
+  'src/server/salvage',
+  'src/server/member/start/restore-procedures.integration.test.ts',
+]
 
 function runOnImageEngine(words: readonly string[]): number {
   // The child gets these signals too. Without a handler, this process would exit before it has removed the engine.

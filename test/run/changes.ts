@@ -44,7 +44,10 @@ export const rows: readonly Row[] = [
   },
   {
     paths: ['src/consensus/raft/'],
-    tests: [...below('test', 'raft/', 'sim/raft/', 'sim/disks/', 'sim/starts/proposal-ids'), 'src/server/member/placement/'],
+    tests: [
+      ...below('test', 'raft/', 'sim/raft/', 'sim/disks/', 'sim/starts/proposal-ids'),
+      'src/server/member/placement/',
+    ],
   },
   { paths: ['src/consensus/raft/', 'src/server/regions/'], tests: ['test/sim/regions/'] },
   { paths: ['src/consensus/peer/'], tests: ['test/peer/'] },
@@ -55,7 +58,10 @@ export const rows: readonly Row[] = [
     tests: ['test/sim/starts/', 'test/e2e/upgrade/stored-data'],
   },
   {
-    paths: ['src/storage/', ...member('truncation/', 'condition/', 'loop/', 'repair/', 'scrub/', 'supervisor/', 'transfer/')],
+    paths: [
+      'src/storage/',
+      ...member('truncation/', 'condition/', 'loop/', 'repair/', 'scrub/', 'supervisor/', 'transfer/'),
+    ],
     tests: ['test/sim/cluster/repair/'],
   },
   { paths: member('history/', 'identity/'), tests: below('test/sim/cluster', 'rollback/', 'volumes/') },

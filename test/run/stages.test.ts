@@ -21,7 +21,10 @@ test("a file belongs to the stage in its name, or else to its directory's stage,
 
 test('the stages of every change build no release but the last', () => {
   const tools = Object.values(stages).flatMap(({ nightly, tools = [] }) => (nightly ? [] : tools))
-  assert.deepEqual(tools.filter((tool) => tool.startsWith('release')), ['release'])
+  assert.deepEqual(
+    tools.filter((tool) => tool.startsWith('release')),
+    ['release'],
+  )
 })
 
 test('the stage `variants` installs the tools of every file that it runs', () => {

@@ -133,7 +133,8 @@ export const stages: Readonly<Record<string, Stage>> = {
     commands: ['suite -- mutants', 'sim -- mutants', 'sim -- replica --mutants'],
   },
   long: {
-    summary: 'chaos, power loss, fuzzing, ways to install, the longest runs against etcd, and the benchmarks\' own tests',
+    summary:
+      "chaos, power loss, fuzzing, ways to install, the longest runs against etcd, and the benchmarks' own tests",
     nightly: true,
     usesImageEngine: true,
     directories: ['test/bench/', 'test/chaos/', 'test/fuzz/', 'test/tls/fuzz/'],

@@ -230,77 +230,85 @@ test('quotas leave a cluster with its backups', async (t) => {
     assert.deepEqual(await usage(other), { 'ann/': [1, 6], 'bob/': [0, 0] })
   })
 
-  await t.test('import, both reverts and the mirror wait for a write rate, and finish once it is lifted', {
-    skip: fullFormOnly,
-  }, async () => {
-    const location = `${data.path}/bulk/`
-    const { revision } = (
-      await client.kv.txn({ success: ['slow/live', 'slow/archived'].map((key) => op.put(key, 'x')) })
-    ).header
-    await using archiver = startArchiver(await openArchive(location), [server.endpoint])
-    await archiver.catchUp()
-    await client.quotas.set('slow/', { writeBytesPerSecond: 1 })
-    await client.kv.put('slow/debt', Buffer.alloc(100_000))
-    await client.kv.delete('slow/', { prefix: true })
-    await writeFile(`${data.path}/keys.json`, '{"slow/imported": "x"}')
-    const stopped = new AbortController()
-    const mirrored = mirror(client, client, {
-      prefix: 'ann/',
-      destinationPrefix: 'slow/',
-      signal: stopped.signal,
-      onCopied: () => stopped.abort(),
-    })
-    const commands = [
-      ['import', `${data.path}/keys.json`],
-      ['revert', '--exact', 'slow/live', `--to-revision=${revision}`],
-      ['archive', 'revert', `file:${location}`, '--exact', 'slow/archived', `--to-revision=${revision}`],
-    ].map((args) =>
-      KeelsonProcess.spawnWith(
-        [`--endpoints=${server.endpoint}`, '--dial-timeout=60s', '--command-timeout=60s', ...args],
-        keelsonctlProgram,
-      ),
-    )
-    for (const command of commands) t.after(() => command[Symbol.asyncDispose]())
-    await eventually(
-      'the commands wait',
-      () => commands.every((command) => command.transcript().includes('Waiting for a write rate')) || undefined,
-    )
-    await client.quotas.remove('slow/')
-    for (const command of commands) assert.equal((await command.exited).code, 0, command.transcript())
-    await mirrored
-    assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
-  })
+  await t.test(
+    'import, both reverts and the mirror wait for a write rate, and finish once it is lifted',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      const location = `${data.path}/bulk/`
+      const { revision } = (
+        await client.kv.txn({ success: ['slow/live', 'slow/archived'].map((key) => op.put(key, 'x')) })
+      ).header
+      await using archiver = startArchiver(await openArchive(location), [server.endpoint])
+      await archiver.catchUp()
+      await client.quotas.set('slow/', { writeBytesPerSecond: 1 })
+      await client.kv.put('slow/debt', Buffer.alloc(100_000))
+      await client.kv.delete('slow/', { prefix: true })
+      await writeFile(`${data.path}/keys.json`, '{"slow/imported": "x"}')
+      const stopped = new AbortController()
+      const mirrored = mirror(client, client, {
+        prefix: 'ann/',
+        destinationPrefix: 'slow/',
+        signal: stopped.signal,
+        onCopied: () => stopped.abort(),
+      })
+      const commands = [
+        ['import', `${data.path}/keys.json`],
+        ['revert', '--exact', 'slow/live', `--to-revision=${revision}`],
+        ['archive', 'revert', `file:${location}`, '--exact', 'slow/archived', `--to-revision=${revision}`],
+      ].map((args) =>
+        KeelsonProcess.spawnWith(
+          [`--endpoints=${server.endpoint}`, '--dial-timeout=60s', '--command-timeout=60s', ...args],
+          keelsonctlProgram,
+        ),
+      )
+      for (const command of commands) t.after(() => command[Symbol.asyncDispose]())
+      await eventually(
+        'the commands wait',
+        () => commands.every((command) => command.transcript().includes('Waiting for a write rate')) || undefined,
+      )
+      await client.quotas.remove('slow/')
+      for (const command of commands) assert.equal((await command.exited).code, 0, command.transcript())
+      await mirrored
+      assert.equal((await client.kv.get('slow/', { prefix: true })).count, 4)
+    },
+  )
 
-  await t.test('both reverts delete first if that makes room, and delete nothing if it does not', {
-    skip: fullFormOnly,
-  }, async () => {
-    const location = `${data.path}/renamed/`
-    const replaceAll = async (sizes: Record<string, number>): Promise<void> => {
-      await client.kv.delete('full/', { prefix: true })
-      for (const [key, bytes] of Object.entries(sizes)) await client.kv.put(`full/${key}`, Buffer.alloc(bytes))
-    }
-    const list = () => client.kv.get('full/', { prefix: true, keysOnly: true })
-    const names = async () => (await list()).kvs.map(({ key }) => String(key).at(-1)).join('')
-    // Each key needs a transaction of its own, but a and c would fit into one.
-    await replaceAll({ a: 600_000, b: 1_000_000, c: 600_000, d: 1_000_000 })
-    const flags = [`--endpoints=${server.endpoint}`, `--to-revision=${(await list()).header.revision}`]
-    await using archiver = startArchiver(await openArchive(location), [server.endpoint])
-    await archiver.catchUp()
-    const bytes = 3_200_000 + 4 * 'full/a'.length
-    for (const [command, tooLow, enough] of [
-      [['revert'], { keys: 3 }, { keys: 4 }],
-      [['archive', 'revert', `file:${location}`], { bytes: bytes - 1 }, { bytes }],
-    ] as const) {
-      const revert = () => runKeelsonctl([...command, 'full/', ...flags])
-      await replaceAll({ b: 1, d: 1, y: 1_500_000, z: 1_500_000 })
-      await client.quotas.set('full/', tooLow)
-      assert.match((await revert()).stderr, /quota exceeded/)
-      assert.equal(await names(), 'bdyz')
-      await client.quotas.set('full/', enough)
-      const { status, stderr } = await revert()
-      assert.deepEqual([status, await names()], [0, 'abcd'], stderr)
-    }
-  })
+  await t.test(
+    'both reverts delete first if that makes room, and delete nothing if it does not',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      const location = `${data.path}/renamed/`
+      const replaceAll = async (sizes: Record<string, number>): Promise<void> => {
+        await client.kv.delete('full/', { prefix: true })
+        for (const [key, bytes] of Object.entries(sizes)) await client.kv.put(`full/${key}`, Buffer.alloc(bytes))
+      }
+      const list = () => client.kv.get('full/', { prefix: true, keysOnly: true })
+      const names = async () => (await list()).kvs.map(({ key }) => String(key).at(-1)).join('')
+      // Each key needs a transaction of its own, but a and c would fit into one.
+      await replaceAll({ a: 600_000, b: 1_000_000, c: 600_000, d: 1_000_000 })
+      const flags = [`--endpoints=${server.endpoint}`, `--to-revision=${(await list()).header.revision}`]
+      await using archiver = startArchiver(await openArchive(location), [server.endpoint])
+      await archiver.catchUp()
+      const bytes = 3_200_000 + 4 * 'full/a'.length
+      for (const [command, tooLow, enough] of [
+        [['revert'], { keys: 3 }, { keys: 4 }],
+        [['archive', 'revert', `file:${location}`], { bytes: bytes - 1 }, { bytes }],
+      ] as const) {
+        const revert = () => runKeelsonctl([...command, 'full/', ...flags])
+        await replaceAll({ b: 1, d: 1, y: 1_500_000, z: 1_500_000 })
+        await client.quotas.set('full/', tooLow)
+        assert.match((await revert()).stderr, /quota exceeded/)
+        assert.equal(await names(), 'bdyz')
+        await client.quotas.set('full/', enough)
+        const { status, stderr } = await revert()
+        assert.deepEqual([status, await names()], [0, 'abcd'], stderr)
+      }
+    },
+  )
 
   await t.test('a tenant sees only its own quota, and cannot change it', async () => {
     await enableTestAuth(server.endpoint)

@@ -15,8 +15,8 @@ import { commandOutput } from '../../support/run-command.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { SimulatedClock } from '../../support/simulated/clock.ts'
 import { SimulatedDisk } from '../../support/simulated/disk.ts'
-import { testDirectory } from '../../support/temporary-directory.ts'
 import { waitForDefaultLevel } from '../../support/stored-level.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
 
 /** The programs of a release, and the reason to skip a test that needs them. */
 function useRelease(version: string) {

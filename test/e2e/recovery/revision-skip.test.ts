@@ -119,22 +119,26 @@ test('a survivor that lacks the last write skips revisions, and keeps its histor
     },
   )
 
-  await t.test('neither a forgotten flag nor another force of the only voter skips again', {
-    skip: fullFormOnly,
-  }, async () => {
-    const before = await readRevision(survivor)
-    for (const isMeant of [false, true]) {
-      await survivor.stop()
-      if (isMeant) await rm(join(survivor.dataDir, 'member/force-new-cluster.done'))
-      await survivor.start(force)
-      assert.equal(await readRevision(survivor), before)
-    }
-    const names = await readdir(join(survivor.dataDir, 'member'))
-    assert.deepEqual(
-      names.filter((name) => name.startsWith('before-skip')),
-      ['before-skip.4.snap'],
-    )
-  })
+  await t.test(
+    'neither a forgotten flag nor another force of the only voter skips again',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      const before = await readRevision(survivor)
+      for (const isMeant of [false, true]) {
+        await survivor.stop()
+        if (isMeant) await rm(join(survivor.dataDir, 'member/force-new-cluster.done'))
+        await survivor.start(force)
+        assert.equal(await readRevision(survivor), before)
+      }
+      const names = await readdir(join(survivor.dataDir, 'member'))
+      assert.deepEqual(
+        names.filter((name) => name.startsWith('before-skip')),
+        ['before-skip.4.snap'],
+      )
+    },
+  )
 })
 
 test('a forced standby skips nothing, and goes on copying', { skip: fullFormOnly }, async () => {

@@ -71,20 +71,24 @@ test('a standby lends its certificate to no anonymous client beyond loopback', {
   })
 
   for (const grpcHost of ['grpc-js', 'native']) {
-    await t.test(`with data, it starts and serves only known clients (${grpcHost})`, {
-      skip: grpcHost !== 'native' && fullFormOnly,
-    }, async () => {
-      await standby.stop()
-      await standby.start([`--grpc-host=${grpcHost}`])
-      await using anonymous = connect(namespaceAddress, standby)
-      await assert.rejects(anonymous.put('secret', 'overwritten'), rejected)
-      await assert.rejects(anonymous.kv.get('secret', { serializable: true }), rejected)
-      await using watch = anonymous.watch('secret', { startRevision: 1 })
-      await assert.rejects(watch[Symbol.asyncIterator]().next(), rejected)
-      await using local = connect('127.0.0.1', standby)
-      await using certified = connect(namespaceAddress, standby, tls)
-      assert.deepEqual([await local.get('secret'), await certified.get('secret')], ['kept', 'kept'])
-    })
+    await t.test(
+      `with data, it starts and serves only known clients (${grpcHost})`,
+      {
+        skip: grpcHost !== 'native' && fullFormOnly,
+      },
+      async () => {
+        await standby.stop()
+        await standby.start([`--grpc-host=${grpcHost}`])
+        await using anonymous = connect(namespaceAddress, standby)
+        await assert.rejects(anonymous.put('secret', 'overwritten'), rejected)
+        await assert.rejects(anonymous.kv.get('secret', { serializable: true }), rejected)
+        await using watch = anonymous.watch('secret', { startRevision: 1 })
+        await assert.rejects(watch[Symbol.asyncIterator]().next(), rejected)
+        await using local = connect('127.0.0.1', standby)
+        await using certified = connect(namespaceAddress, standby, tls)
+        assert.deepEqual([await local.get('secret'), await certified.get('secret')], ['kept', 'kept'])
+      },
+    )
   }
 
   await t.test('over HTTP, only health checks and metrics are open', async () => {

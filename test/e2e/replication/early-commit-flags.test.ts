@@ -60,15 +60,19 @@ test('early commit', async (t) => {
     assert.doesNotMatch(await ctl('endpoint', 'status', '-w', 'table'), /EARLY COMMIT/)
   })
 
-  await t.test("stays on with the two flags of release 0.8's guides, and the fast path stays closed", {
-    skip: fullFormOnly,
-  }, async () => {
-    await restartAll('--enable-fast-path', '--fast-path-max-entry-bytes=1')
-    await commitEarly(1, () => b.client.put('early', ''))
-    const table = await ctl('endpoint', 'status', '-w', 'table')
-    assert.match(table, /FAST PATH +│ EARLY COMMIT.* closed: early commit is faster [^│]+│ +on /s)
-    assert.equal(await countCommits('fast', cluster.running), 0)
-  })
+  await t.test(
+    "stays on with the two flags of release 0.8's guides, and the fast path stays closed",
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await restartAll('--enable-fast-path', '--fast-path-max-entry-bytes=1')
+      await commitEarly(1, () => b.client.put('early', ''))
+      const table = await ctl('endpoint', 'status', '-w', 'table')
+      assert.match(table, /FAST PATH +│ EARLY COMMIT.* closed: early commit is faster [^│]+│ +on /s)
+      assert.equal(await countCommits('fast', cluster.running), 0)
+    },
+  )
 
   await t.test('is turned off by an explicit --enable-fast-path=false', async () => {
     await restartAll('--enable-fast-path=false')

@@ -130,16 +130,20 @@ test('the fast path', async (t) => {
     },
   )
 
-  await t.test('closes for a new member without the flag, and opens when it has left', {
-    skip: fullFormOnly,
-  }, async () => {
-    await writeFast()
-    const added = await joinNewMember(cluster)
-    await untilClosed(`not enabled on ${added.idHex}`)
-    await writeEverywhere()
-    await removeClusterMember(cluster, added, new SeededEntropy(1))
-    await writeFast()
-  })
+  await t.test(
+    'closes for a new member without the flag, and opens when it has left',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await writeFast()
+      const added = await joinNewMember(cluster)
+      await untilClosed(`not enabled on ${added.idHex}`)
+      await writeEverywhere()
+      await removeClusterMember(cluster, added, new SeededEntropy(1))
+      await writeFast()
+    },
+  )
 
   await t.test('stays open through a downgrade', async () => {
     await ctl('downgrade', 'enable', '3.6')
@@ -148,16 +152,20 @@ test('the fast path', async (t) => {
     await ctl('downgrade', 'cancel')
   })
 
-  await t.test('stays closed when latency between members is low, and status and doctor report that', {
-    skip: fullFormOnly,
-  }, async () => {
-    await restart(a, true, '--fast-path-min-round-trip=1h')
-    await eventually('doctor reports the reason', async () => {
-      await untilClosed('the round trip between members is too short to benefit (--fast-path-min-round-trip)')
-      assert.match(await ctl('doctor'), /closed: the round trip between members is too short/)
-      return true
-    })
-  })
+  await t.test(
+    'stays closed when latency between members is low, and status and doctor report that',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await restart(a, true, '--fast-path-min-round-trip=1h')
+      await eventually('doctor reports the reason', async () => {
+        await untilClosed('the round trip between members is too short to benefit (--fast-path-min-round-trip)')
+        assert.match(await ctl('doctor'), /closed: the round trip between members is too short/)
+        return true
+      })
+    },
+  )
 
   await t.test('is disabled member by member, and every write has taken effect exactly once', async () => {
     for (const member of [a, b, c]) {

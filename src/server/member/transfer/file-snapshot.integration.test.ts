@@ -209,16 +209,7 @@ test('a damaged index checkpoint is dropped, and the rows are kept', async (t) =
 })
 
 const hostileNames = ['../000001.sst', '000001.sst\n', 'IDENTITY']
-const furtherNames = [
-  '../x.sst',
-  '/tmp/000001.sst',
-  'a/000001.sst',
-  '..',
-  '',
-  '000001.sst\0',
-  'LOCK',
-  ['000001.sst'],
-]
+const furtherNames = ['../x.sst', '/tmp/000001.sst', 'a/000001.sst', '..', '', '000001.sst\0', 'LOCK', ['000001.sst']]
 const rejected: readonly (readonly [string, (parcel: Parcel) => void, RegExp])[] = [
   ['a corrupt table file', flipIn(/sst$/), /\.sst is damaged: the block at offset \d+ fails its checksum$/],
   ['a missing table file', without(/sst$/), /\.sst is missing/],

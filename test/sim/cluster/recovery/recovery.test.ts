@@ -1,4 +1,4 @@
-/** The short form of the recovery runs. `sweep.test.ts` is the long form. */
+/** The short form of the recovery runs. `sweep.damage.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { drawSchedule, faultKinds, passingFaultKinds, passingFaultsOf } from '../../../support/fault-schedule.ts'

@@ -1,4 +1,4 @@
-/** The short form of the repair scenarios. `mutants.test.ts` and `sweep.test.ts` are the long form. */
+/** The short form of the repair scenarios. `mutants.damage.test.ts` and `sweep.damage.test.ts` are the long form. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { patchedSources } from '../../../support/patch.ts'

@@ -1,4 +1,4 @@
-/** The short form of the rollback runs. `sweep.test.ts` is the long form. */
+/** The short form of the rollback runs. `sweep.long.test.ts` is the long form. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { fullFormOnly, isFullForm } from '../../../support/full-form.ts'
