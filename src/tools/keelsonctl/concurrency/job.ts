@@ -14,6 +14,7 @@
  * only the pipe is known.
  */
 import type { ChildProcess } from 'node:child_process'
+import { fstatSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { assert } from '../../../base/assert.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
@@ -28,7 +29,7 @@ import {
 import { type StartedProgram, startProgram } from '../shared/child.ts'
 
 /** Above the descriptors that scripts, `make` and systemd use by number. */
-const pipeFd = 63
+const pipeFdMin = 63
 const pollMs = 50
 
 export class Job implements Disposable {
@@ -38,17 +39,19 @@ export class Job implements Disposable {
   /** The job's variable, as `NAME=value`. */
   readonly #variable: string
   readonly #pipe: Readable
+  readonly #pipeFd: number
   /** The name of the program's end of the pipe in /proc. */
   readonly #pipeName: string | undefined
   #seen: readonly ProcessIdentity[] = []
 
-  private constructor({ child, ended }: StartedProgram, variable: string) {
+  private constructor({ child, ended }: StartedProgram, pipeFd: number, variable: string) {
     const pipe = child.stdio.at(pipeFd)
     assert(pipe instanceof Readable && child.pid !== undefined, 'the program has started with its pipe')
     this.ended = ended
     this.#child = child
     this.#variable = variable
     this.#pipe = pipe.resume()
+    this.#pipeFd = pipeFd
     this.#pipeName = readDescriptor(child.pid, pipeFd)
   }
 
@@ -62,7 +65,9 @@ export class Job implements Disposable {
     environment: NodeJS.ProcessEnv,
     uniqueName: string,
   ): Promise<Job> {
-    return new Job(await startProgram(program, args, environment, pipeFd), `${uniqueName}=${environment[uniqueName]}`)
+    const pipeFd = findFreeDescriptor()
+    const started = await startProgram(program, args, environment, pipeFd)
+    return new Job(started, pipeFd, `${uniqueName}=${environment[uniqueName]}`)
   }
 
   /** True if a signal has killed the program, which then had no chance to wait for its processes. */
@@ -77,7 +82,7 @@ export class Job implements Disposable {
       ({ pid, isInOwnSession }) =>
         pid === this.#runningPid ||
         seen.has(pid) ||
-        (this.#pipeName !== undefined && readDescriptor(pid, pipeFd) === this.#pipeName) ||
+        (this.#pipeName !== undefined && readDescriptor(pid, this.#pipeFd) === this.#pipeName) ||
         (isInOwnSession && hasVariable(pid, this.#variable)),
     )
     return this.#seen.map(({ pid }) => pid)
@@ -130,6 +135,18 @@ export class Job implements Disposable {
 
   #listDescendants(): ProcessIdentity[] {
     return listProcessTrees(({ parent }) => parent === this.#runningPid)
+  }
+}
+
+/** The program inherits this process's open descriptors, and may need them. For example, bash passes `<(COMMAND)` as descriptor 63. */
+function findFreeDescriptor(): number {
+  for (let fd = pipeFdMin; ; fd++) {
+    try {
+      fstatSync(fd)
+    } catch (error) {
+      if (errorCode(error) !== 'EBADF') throw error
+      return fd
+    }
   }
 }
 
