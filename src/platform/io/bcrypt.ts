@@ -55,8 +55,11 @@ function readCost(job: BcryptJob): number {
   return job.kind === 'hash' ? job.cost : readHashCost(job.hash)
 }
 
-export function hasLowerCost(hash: string, other: string): boolean {
-  return readHashCost(hash) < readHashCost(other)
+/** True if a stored hash is weaker than a new one, or if it is stronger and needs more than about a second for a comparison. */
+export function hasUnsuitableCost(storedHash: string, newHash: string): boolean {
+  const storedCost = readHashCost(storedHash)
+  const newCost = readHashCost(newHash)
+  return storedCost < newCost || storedCost > Math.max(newCost, nativeCostMax)
 }
 
 class BcryptWorkers implements Bcrypt {

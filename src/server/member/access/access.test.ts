@@ -349,7 +349,7 @@ test('a hash that is replaced during the comparison does not return', async () =
   assert.equal(await hashForAnn(scene({ during: (auth) => setHash(auth, 'other') }), 'secret'), 'hash of secret')
 })
 
-test('the current password gets a new hash only if the stored one has a lower cost', async () => {
+test('the current password gets a new hash if the stored one has a lower cost', async () => {
   for (const [stored, expected] of [
     ['$2b$04$salt', '$2b$10$new'],
     ['$2b$12$salt', '$2b$12$salt'],
@@ -358,6 +358,12 @@ test('the current password gets a new hash only if the stored one has a lower co
     setHash(at.auth, stored)
     assert.equal(await hashForAnn(at, stored), expected)
   }
+})
+
+test('a stored hash whose comparison could outlast the call is replaced without one', async () => {
+  const at = scene({ during: () => assert.fail('the hash was compared') })
+  setHash(at.auth, '$2b$20$salt')
+  assert.equal(await hashForAnn(at, '$2b$20$salt'), '$2b$10$new')
 })
 
 test('a new watch catches up if its JWT is newer than the users of the member', async () => {

@@ -15,7 +15,7 @@
 import { randomInt } from 'node:crypto'
 import { defined } from '../../../base/assert.ts'
 import type { Permission } from '../../../generated/authpb/auth.ts'
-import { hasLowerCost } from '../../../platform/io/bcrypt.ts'
+import { hasUnsuitableCost } from '../../../platform/io/bcrypt.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { PasswordRequester, Passwords } from '../../../platform/io/passwords.ts'
 import type { Logger } from '../../../platform/telemetry/log.ts'
@@ -464,7 +464,8 @@ export class Access implements AuthPort {
 
   /**
    * Returns the user's hash if it is a hash of this password. A hash with a lower cost does not count, because setting the
-   * password again is the only way to apply a higher `--bcrypt-cost`.
+   * password again is the only way to apply a higher `--bcrypt-cost`. Neither does a hash whose comparison could outlast the
+   * call, because that hash could then never be replaced.
    *
    * Another change can still be applied before the caller's command. That command then sets the requested password all the
    * same, and ends the streams that were opened with the other one.
@@ -474,7 +475,7 @@ export class Access implements AuthPort {
     await this.tryToCatchUp()
     for (;;) {
       const hash = readHash()
-      if (hash === undefined || hasLowerCost(hash, newHash)) return undefined
+      if (hash === undefined || hasUnsuitableCost(hash, newHash)) return undefined
       const matches = await this.#options.passwords.matches(password, hash, this.#requesterOf(call))
       // The password may have changed during the comparison.
       if (readHash() === hash) return matches ? hash : undefined
