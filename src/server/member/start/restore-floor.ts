@@ -8,6 +8,7 @@
  * Invariants:
  *  1. The skip precedes every publication in the log. The leader proposes it only while it has applied its whole log, and only for
  *     its own term. A member without the mark, such as one of release 0.9, may publish first, and the cluster then never skips.
+ *     With regions, the leader does not see a publication before it is committed, so the skip can follow that of such a member.
  *  2. The skip is applied at most once, because a change of the replica state applies only to the version that it is based on.
  *
  * A command of its own would be clearer than that of `replica promote --source-lost`, but release 0.9 could not apply the log.
@@ -43,9 +44,11 @@ export function proposeFloorStep({ clock, logger, machine, consensus }: RestoreF
   if (role !== 'leader' || !hasAppliedWholeLog) return
   const command = chooseCommand(machine, clock.wallMs())
   consensus.proposer.proposeInTerm(command, (error) => {
-    if (error !== undefined) logger.warn('failed to skip revisions after the restore; retrying', { error })
-    else if (command.case === 'replicaStateChange')
+    if (error === undefined && command.case === 'replicaStateChange')
       logger.info('skipped the revisions that an earlier recovery may have used', { revision: machine.store.revision })
+    // With regions, a member's log has only committed entries, so the leader repeats the skip until the first one is applied.
+    if (error !== undefined && awaitsFloor(machine.membership))
+      logger.warn('failed to skip revisions after the restore; retrying', { error })
   })
 }
 
