@@ -5,7 +5,8 @@
  * so the process tree alone does not show whether the job still works. A process group of its own would show it, but would take
  * the terminal, and so Ctrl-C, away from the program. A process therefore belongs to the job in any of these cases:
  *
- *  - It holds a pipe that the program has inherited. Shells, `env -i` and `sudo` keep the pipe.
+ *  - It holds a pipe that the program has inherited. Shells, `env -i` and `sudo` keep the pipe. The program's end has no name that this
+ *    process could know before the program may have exited, so a file next to it, the *marker*, identifies such processes in /proc.
  *  - It is in this process's session, and has the job's variable in its environment. Python and Node.js close the pipe for
  *    their children, but pass on the environment.
  *  - It was seen below a process of the job.
@@ -14,7 +15,7 @@
  * only the pipe is known.
  */
 import type { ChildProcess } from 'node:child_process'
-import { fstatSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, openSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { assert } from '../../../base/assert.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
@@ -30,6 +31,8 @@ import { type StartedProgram, startProgram } from '../shared/child.ts'
 
 /** Above the descriptors that scripts, `make` and systemd use by number. */
 const pipeFdMin = 63
+/** A file whose name no other job has. */
+const markerPath = `/proc/${process.pid}/comm`
 const pollMs = 50
 
 export class Job implements Disposable {
@@ -39,20 +42,17 @@ export class Job implements Disposable {
   /** The job's variable, as `NAME=value`. */
   readonly #variable: string
   readonly #pipe: Readable
-  readonly #pipeFd: number
-  /** The name of the program's end of the pipe in /proc. */
-  readonly #pipeName: string | undefined
+  readonly #markerFd: number
   #seen: readonly ProcessIdentity[] = []
 
-  private constructor({ child, ended }: StartedProgram, pipeFd: number, variable: string) {
+  private constructor({ child, ended }: StartedProgram, pipeFd: number, markerFd: number, variable: string) {
     const pipe = child.stdio.at(pipeFd)
-    assert(pipe instanceof Readable && child.pid !== undefined, 'the program has started with its pipe')
+    assert(pipe instanceof Readable, 'the program has started with its pipe')
     this.ended = ended
     this.#child = child
     this.#variable = variable
     this.#pipe = pipe.resume()
-    this.#pipeFd = pipeFd
-    this.#pipeName = readDescriptor(child.pid, pipeFd)
+    this.#markerFd = markerFd
   }
 
   /**
@@ -65,9 +65,13 @@ export class Job implements Disposable {
     environment: NodeJS.ProcessEnv,
     uniqueName: string,
   ): Promise<Job> {
-    const pipeFd = findFreeDescriptor()
-    const started = await startProgram(program, args, environment, pipeFd)
-    return new Job(started, pipeFd, `${uniqueName}=${environment[uniqueName]}`)
+    const pipeFd = findFreeDescriptor(pipeFdMin)
+    const markerFd = findFreeDescriptor(pipeFd + 1)
+    const descriptors = new Map<number, 'pipe' | number>([[pipeFd, 'pipe']])
+    using opened = new DisposableStack()
+    if (existsSync(markerPath)) descriptors.set(markerFd, opened.adopt(openSync(markerPath, 'r'), closeSync))
+    const started = await startProgram(program, args, environment, descriptors)
+    return new Job(started, pipeFd, markerFd, `${uniqueName}=${environment[uniqueName]}`)
   }
 
   /** True if a signal has killed the program, which then had no chance to wait for its processes. */
@@ -82,7 +86,7 @@ export class Job implements Disposable {
       ({ pid, isInOwnSession }) =>
         pid === this.#runningPid ||
         seen.has(pid) ||
-        (this.#pipeName !== undefined && readDescriptor(pid, this.#pipeFd) === this.#pipeName) ||
+        readDescriptor(pid, this.#markerFd) === markerPath ||
         (isInOwnSession && hasVariable(pid, this.#variable)),
     )
     return this.#seen.map(({ pid }) => pid)
@@ -139,8 +143,8 @@ export class Job implements Disposable {
 }
 
 /** The program inherits this process's open descriptors, and may need them. For example, bash passes `<(COMMAND)` as descriptor 63. */
-function findFreeDescriptor(): number {
-  for (let fd = pipeFdMin; ; fd++) {
+function findFreeDescriptor(fdMin: number): number {
+  for (let fd = fdMin; ; fd++) {
     try {
       fstatSync(fd)
     } catch (error) {

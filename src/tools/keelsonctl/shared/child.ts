@@ -13,17 +13,17 @@ export interface StartedProgram {
 
 /**
  * Starts a program without stdin, because a loop in the caller's shell may still be reading the command's own stdin.
- * @param pipeFd a descriptor at which the program gets a pipe to this process
+ * @param further what the program gets at further descriptors: a pipe to this process, or a descriptor of this process
  * @throws Failure if the program cannot be started
  */
 export async function startProgram(
   program: string,
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
-  pipeFd?: number,
+  further: ReadonlyMap<number, 'pipe' | number> = new Map(),
 ): Promise<StartedProgram> {
-  const stdio: IOType[] = ['ignore', 'inherit', 'inherit']
-  if (pipeFd !== undefined) stdio.push(...new Array<IOType>(pipeFd - stdio.length).fill('ignore'), 'pipe')
+  const stdio: (IOType | number)[] = ['ignore', 'inherit', 'inherit']
+  while (stdio.length <= Math.max(...further.keys())) stdio.push(further.get(stdio.length) ?? 'ignore')
   const child = spawn(program, args, { stdio, env: environment })
   const ended = new Promise<number>((resolve) => child.on('exit', (code) => resolve(code ?? signalled)))
   await new Promise<void>((resolve, reject) => {
