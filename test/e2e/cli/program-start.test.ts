@@ -130,7 +130,7 @@ test('the programs refuse an older Node.js, and name the one that they need', ()
 
 test('keelsonctl fails if a file takes only a part of its output', async () => {
   await using directory = await temporaryDirectory()
-  const script = 'ulimit -f 1; exec "$0" "$1" help >"$2"'
+  const script = 'ulimit -f 1; exec "$0" "$1" --help >"$2"'
   const args = ['-c', script, process.execPath, keelsonctlProgram, join(directory.path, 'help.txt')]
   const { status, stderr } = await runCommand('sh', args)
   assert.notEqual(status, 0)

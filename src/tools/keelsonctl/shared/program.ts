@@ -27,7 +27,7 @@ import {
   kubernetesFlags,
 } from './global-flags.ts'
 import { memberListAdvice } from './member-argument.ts'
-import { Session, type Streams } from './session.ts'
+import { Session, type Streams, write } from './session.ts'
 import { adviseOnTimeout } from './timeout-advice.ts'
 
 export interface Section {
@@ -60,14 +60,14 @@ export async function runProgram(
   try {
     const resolved = findCommand(program, words)
     if (resolved.kind === 'help') {
-      streams.stdout.write(resolved.text)
+      await write(streams.stdout, [resolved.text])
       return 0
     }
     found = resolved.command
     const specs = { ...globalFlags, ...found.flags, ...helpFlag }
     const commandLine = parseFlags(resolved.words, specs)
     if (commandLine.values['help'] === true) {
-      streams.stdout.write(commandHelp(program, found))
+      await write(streams.stdout, [commandHelp(program, found)])
       return 0
     }
     // As in etcdctl, the boolean `--cluster` is the only command-specific flag that the environment can set.

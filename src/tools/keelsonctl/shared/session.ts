@@ -363,7 +363,8 @@ export class Session implements AsyncDisposable {
 }
 
 /** Respects backpressure. */
-async function write(stream: Writable, chunks: readonly OutputChunk[]): Promise<void> {
+/** Waits while the stream is full. Rejects if the write fails at once, as on a full disk. */
+export async function write(stream: Writable, chunks: readonly OutputChunk[]): Promise<void> {
   if (chunks.length === 0) return
   const bytes = Buffer.concat(chunks.map((chunk) => (typeof chunk === 'string' ? Buffer.from(chunk) : chunk)))
   if (!stream.write(bytes)) await once(stream, 'drain')
