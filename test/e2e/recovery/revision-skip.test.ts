@@ -176,7 +176,7 @@ test('a plain restore skips revisions', async (t) => {
       restore(b),
       restore(odd, `--bump-revision=${billion - 1}`, '--mark-compacted'),
     ])
-    assert.match(output, /revision 1000000002,.*any earlier recovery.*Restart the clients.*gRPC resolver/s)
+    assert.match(output, /revision 1000000002,.*an earlier recovery.*Restart the clients.*gRPC resolver/s)
     const isRejection = ({ msg }: { msg: string }): boolean => msg.includes('skipped another number')
     const starting = a.start()
     const refused = odd.spawn()

@@ -47,7 +47,7 @@ For a multi-member cluster, run the command once per member with the same file, 
 member with its --name and --data-dir. The file's SHA-256 is verified first, and the directory is created atomically.
 
 The new cluster skips revisions and marks them as compacted, so that clients never see a revision twice and watchers list their
-keys again. It skips at least one billion, and starts above a floor that grows with the clock, and so above any earlier recovery.
+keys again. It skips at least one billion, and starts above a floor that grows with the clock, to stay clear of an earlier recovery.
 The older history stays in the snapshot, where 'revert --from-snapshot' reads it. A snapshot that was saved for the target of a
 feed skips nothing.
 
@@ -158,7 +158,7 @@ ${storeHelp}`,
 
 function describeDefaultSkip(skipped: number, revision: number): string {
   if (skipped > 0) {
-    return `Note: skipped ${skipped} revisions. At its first start, the cluster also skips those of any earlier recovery. ${relistAdvice}`
+    return `Note: skipped ${skipped} revisions. At its first start, the cluster skips further by its clock, past those of an earlier recovery. ${relistAdvice}`
   }
   return (
     'Note: skipped no revisions, because this snapshot was saved for the target of a feed. To recover a cluster from it ' +
