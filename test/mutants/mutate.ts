@@ -10,8 +10,8 @@ export interface Mutant {
 
 type Faults = Readonly<Record<string, readonly [find: string, put: string]>>
 
-/** The test next to a file, whose name may include its stage. */
-function findOwnTest(file: string): string {
+/** The test next to a file of `src`, whose name may include its stage. */
+export function findOwnTest(file: string): string {
   const stem = `src/${file.replace(/\.ts$/, '')}`
   return globSync(`${stem}.{integration,e2e}.test.ts`, { cwd: root })[0] ?? `${stem}.test.ts`
 }

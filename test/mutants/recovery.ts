@@ -1,5 +1,5 @@
 /** Faults that break the rules of src/server/member/repair/README.md. `npm run suite -- mutants 'rule 3'` runs those of one rule. */
-import { type Mutant, mutate } from './mutate.ts'
+import { findOwnTest, type Mutant, mutate } from './mutate.ts'
 
 const running = 'repair/running-target'
 const stateless = 'repair/stateless-target'
@@ -86,5 +86,5 @@ const faults: readonly (readonly [name: string, file: string, find: string, put:
 ]
 
 export const recoveryMutants: readonly Mutant[] = faults.flatMap(([name, file, find, put, test]) =>
-  mutate(`server/member/${file}.ts`, { [name]: [find, put] }, `src/server/member/${test}.test.ts`),
+  mutate(`server/member/${file}.ts`, { [name]: [find, put] }, findOwnTest(`server/member/${test}`)),
 )

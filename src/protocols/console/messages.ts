@@ -197,7 +197,7 @@ export interface MemberStatus {
   readonly peers: readonly { readonly id: string; readonly connected: boolean; readonly p99Ms: number | null }[]
   readonly certificates: readonly {
     readonly file: string
-    readonly notBeforeMs: number
+    readonly notBeforeMs?: number | undefined
     readonly notAfterMs: number
   }[]
   /** Absent with the default flags. */
