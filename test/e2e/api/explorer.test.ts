@@ -142,10 +142,10 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('r'), { ...yesterday, r0: 'outside' })
   })
 
-  await t.test('locks list their waiters, and a lock whose lease expired is not restored implicitly', async () => {
+  await t.test('locks list their waiters, and neither a lock nor a key of an ended lease is restored implicitly', async () => {
     for (const id of [0xbn, 0xan]) {
       await client.leases.grant(3600, { id })
-      await client.kv.put(`lock/${id.toString(16)}`, '', { leaseId: id })
+      for (const name of ['', 'x-']) await client.kv.put(`lock/${name}${id.toString(16)}`, '', { leaseId: id })
     }
     const { header, locks } = await client.call(methods.locks, {})
     assert.deepEqual(
@@ -153,17 +153,17 @@ test('the explorer', async (t) => {
       [['lock', 0xbn, 0xan]],
     )
     await client.leases.revoke(0xbn)
-    await client.kv.delete('lock/a')
+    await client.kv.delete('lock/', { prefix: true })
     const value = { key: 'lock/', prefix: true, revision: header?.revision ?? 0 }
     const { changes } = await apply(client, { case: 'revert', value })
     assert.deepEqual(
       changes.map(({ action }) => action),
-      [ChangeAction.CREATE, ChangeAction.SKIP],
+      [ChangeAction.SKIP, ChangeAction.SKIP, ChangeAction.CREATE, ChangeAction.SKIP],
     )
     await apply(client, { case: 'revert', value: { ...value, dropEndedLeases: true } })
     assert.deepEqual(
-      (await client.kv.get('lock/', { prefix: true })).kvs.map(({ leaseId }) => leaseId),
-      [0xan, 0n],
+      (await client.kv.get('lock/', { prefix: true })).kvs.map(({ key, leaseId }) => `${key} ${leaseId}`),
+      ['lock/x-a 10', 'lock/x-b 0'],
     )
   })
 

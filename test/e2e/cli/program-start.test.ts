@@ -113,7 +113,7 @@ for (const [nodeArgs, file] of [
   }, async () => {
     const { path, line } = await traceKeelsonctl(...nodeArgs)
     assert.ok(path.endsWith(file), path)
-    assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +streams\d*\.stdout\.write\(\w+\.text\);?$/)
+    assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +await write\d*\(streams\d*\.stdout, \[\w+\.text\]\);?$/)
   })
 }
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { keyToBytes } from '../../../base/bytes.ts'
-import { isLockKey } from '../../../base/lock-key.ts'
+import { isLockKey } from '../../../rules/lock-key.ts'
 import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { Code } from '../../../rules/errors.ts'

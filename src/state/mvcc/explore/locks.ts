@@ -2,7 +2,7 @@
  * Finds locks and elections created by etcd's recipes. Each claim is a key `NAME/LEASE` attached to that lease, and the
  * oldest claim holds the lock.
  */
-import { isLockKey } from '../../../base/lock-key.ts'
+import { isLockKey } from '../../../rules/lock-key.ts'
 import { notFound } from '../index/key-index.ts'
 import type { KeyValue } from '../types/key-value.ts'
 import { excerpt, type KeyspaceReader, listBytesMax, prefixSpan } from './keyspace-reader.ts'

@@ -10,7 +10,7 @@
  *    the member forecasts that its writes could compact the revision.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { isLockKey } from '../../../base/lock-key.ts'
+import { isLockKey } from '../../../rules/lock-key.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import {
   ChangeAction,
