@@ -10,7 +10,7 @@ import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } fr
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
@@ -57,7 +57,14 @@ async function assertKeptWhatFits(cluster: TestCluster, quotaBytes: number): Pro
   assert.ok(dbSizeInUse > 0.65 * quotaBytes, `only ${dbSizeInUse} bytes are in use`)
 }
 
-test('clients write many times the quota through leader changes, and a connected archiver has no gap', async (t) => {
+test('a member compacts its history, so that clients write more than the quota', async () => {
+  await using cluster = await startCluster({ members: 1, args: flags(4 * MiB) })
+  await writeQuota(cluster, 4 * MiB, { valueBytes: 32 * KiB }, 2)
+  assertNoAlarmWasRaised(cluster)
+  assert.notEqual(countFitCompactions(cluster), 0)
+})
+
+test('clients write many times the quota through leader changes, and a connected archiver has no gap', full, async (t) => {
   await using cluster = await startCluster({ args: flags(2 * MiB) })
   const archive = await openArchive(testDirectory(t))
   let lostConnections = 0
@@ -70,8 +77,8 @@ test('clients write many times the quota through leader changes, and a connected
   await running.catchUp()
   await cluster.member(0).client.put('watched', 'now')
   await running.catchUp()
-  const writing = writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB }, isFullForm ? 20 : 8)
-  assert.ok((await moveLeaderDuring(cluster, writing, isFullForm ? 10 : 3)) > 1)
+  const writing = writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB })
+  assert.ok((await moveLeaderDuring(cluster, writing, 10)) > 1)
   await assertKeptWhatFits(cluster, 2 * MiB)
   await running.catchUp()
   // The events in flight are lost with a connection, and can be more than this quota's whole history.

@@ -37,7 +37,7 @@ async function enableAuth(client: TestClient): Promise<{ metadata: { token: stri
   return { metadata: { token } }
 }
 
-test('recent revisions stay until a permitted request needs their memory, and then only the oldest go', async () => {
+test('recent revisions stay until a permitted request needs their memory, and then only the oldest go', full, async () => {
   await using cluster = await startCluster({ members: 1, args })
   const { client } = cluster.member(0)
   const rounds = await fillReserve(client)

@@ -127,7 +127,9 @@ test('revisions raise NOSPACE, and a compaction ends it', { skip: fullFormOnly }
   await eventually('the alarm is disarmed', () => member.client.put('after', 'v'))
 })
 
-test('deleting all keys in one request and compacting at that revision ends NOSPACE', async () => {
+test('deleting all keys in one request and compacting at that revision ends NOSPACE', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using member = await smallMember(data.path)
   await member.server.waitForLine(({ msg }) => msg.includes('the memory limit is too low'))

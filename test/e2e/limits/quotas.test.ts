@@ -76,7 +76,9 @@ test('three members enforce quotas alike', async (t) => {
     }
   })
 
-  await t.test('errors show a non-ASCII prefix as text, and keelsonctl manages a binary prefix', async () => {
+  await t.test('errors show a non-ASCII prefix as text, and keelsonctl manages a binary prefix', {
+    skip: fullFormOnly,
+  }, async () => {
     await client.quotas.set('/東京é/', { bytes: 1 })
     await assert.rejects(client.kv.put('/東京é/1', ''), { ...exceeded, message: /prefix "\/東京é\/" is limited/ })
     await client.quotas.remove('/東京é/')
@@ -100,7 +102,7 @@ test('three members enforce quotas alike', async (t) => {
     assert.deepEqual((await client.maintenance.alarms()).alarms, [])
   })
 
-  await t.test('a lease expiry frees the usage of its keys', async () => {
+  await t.test('a lease expiry frees the usage of its keys', { skip: fullFormOnly }, async () => {
     await client.quotas.set('/leased/', { keys: 1 })
     const { id } = await client.leases.grant(3600)
     await client.kv.put('/leased/1', 'x', { leaseId: id })
@@ -139,7 +141,9 @@ test('three members enforce quotas alike', async (t) => {
     assert.doesNotMatch(await scrape(first.endpoint), /\/slow\//)
   })
 
-  await t.test('a quota on many keys reaches a member that catches up from a snapshot', async () => {
+  await t.test('a quota on many keys reaches a member that catches up from a snapshot', {
+    skip: fullFormOnly,
+  }, async () => {
     await second.kill()
     for (let batch = 0; batch < 260; batch++) {
       const key = (i: number): string => `/many/${String(128 * batch + i).padStart(5, '0')}`
@@ -153,7 +157,10 @@ test('three members enforce quotas alike', async (t) => {
   })
 
   await t.test('a downgrade needs the quotas removed, and then blocks new ones', async () => {
-    assert.match((await ctl('downgrade', 'enable', '3.6')).stderr, /do not support quotas: remove them/)
+    assert.match(
+      (await ctl('downgrade', 'enable', '3.6')).stderr,
+      /a cluster with quotas cannot lower the etcd API version that it reports\. A rollback of Keelson needs no downgrade, and keeps the quotas/,
+    )
     for (const { prefix } of (await client.quotas.list()).quotas) await client.quotas.remove(prefix)
     assert.equal((await ctl('downgrade', 'enable', '3.6')).status, 0)
     await assert.rejects(client.quotas.set('/a/', { keys: 1 }), { reason: 'DowngradeInProcess' })
@@ -217,7 +224,7 @@ test('quotas leave a cluster with its backups', async (t) => {
     await other.kv.put('ann/2', '')
   })
 
-  await t.test('an archive has the changes since its base', async () => {
+  await t.test('an archive has the changes since its base', { skip: fullFormOnly }, async () => {
     const archive = await openArchive(`${data.path}/archive/`)
     await using archiver = startArchiver(archive, [server.endpoint])
     await archiver.catchUp()

@@ -35,7 +35,9 @@ function smallVolume(t: TestContext, path: string) {
   }
 }
 
-test('leaked client connections leave descriptors for storage and probes', linuxOnly, async () => {
+test('leaked client connections leave descriptors for storage and probes', {
+  skip: fullFormOnly || linuxOnly.skip,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({
     dataDir: data.path,
