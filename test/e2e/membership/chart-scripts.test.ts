@@ -61,7 +61,7 @@ test('smoke: all calls succeed and leave no data behind', { skip: fullFormOnly }
   assert.equal(stdout.trim(), '')
 })
 
-test('smoke: a failure is reported in one line', async () => {
+test('smoke: a failure is reported in one line', { skip: fullFormOnly }, async () => {
   const ran = await script('smoke.mjs', {
     KEELSONCTL_ENDPOINTS: 'http://127.0.0.1:1',
     KEELSONCTL_COMMAND_TIMEOUT: '1s',
@@ -77,7 +77,7 @@ test('cluster: checks that there is one member per pod, all in one cluster', asy
   assert.match(fewer.stderr, /^1 pods, and 3 members: /)
 })
 
-test('cluster: fails while the cluster has a learner', async () => {
+test('cluster: fails while the cluster has a learner', { skip: fullFormOnly }, async () => {
   const where = `--endpoints=${endpoint}`
   const added = await runKeelsonctl([where, 'member', 'add', 'late', '--learner', '--peer-urls=http://127.0.0.1:1'])
   assert.equal(added.status, 0, added.stderr)

@@ -11,7 +11,9 @@ import { serve } from '../../support/peer/serve.ts'
 
 const lone = { members: 1, args: ['--strict-reconfig-check=false'] }
 
-test('a joining member skips a web server, a cluster that rejects it and an unresponsive peer', async (t) => {
+test('a joining member skips a web server, a cluster that rejects it and an unresponsive peer', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using cluster = await startCluster(lone)
   const urls = [
     await serve(t, (_, response) => response.end()),

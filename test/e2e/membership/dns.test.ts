@@ -75,7 +75,7 @@ async function namedCluster() {
   }
 }
 
-test('a restarted member regains the quorum whatever DNS does', { skip }, async (t) => {
+test('a restarted member regains the quorum whatever DNS does', { skip: fullFormOnly || skip }, async (t) => {
   await using cluster = await namedCluster()
   const { zone, start, kill } = cluster
   const restart = (at: number) => kill(at).then(() => start(at))

@@ -6,7 +6,9 @@ import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
-test('a start that fails on a port or a file founds no cluster, and the corrected command joins', async () => {
+test('a start that fails on a port or a file founds no cluster, and the corrected command joins', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ members: 1 })
   const first = await cluster.leader()
   await first.client.put('k', 'v')
