@@ -170,7 +170,7 @@ test('a new cluster opens no client port before authentication is on, and its ar
   await archive('after')
 })
 
-test('a cluster that has been written to keeps serving without authentication', async (t) => {
+test('a cluster that has been written to keeps serving without authentication', { skip: fullFormOnly }, async (t) => {
   const dataDir = testDirectory(t)
   for (const args of [[], [`--initial-root-password-file=${dataDir}/missing`]]) {
     await using member = await KeelsonProcess.start({ dataDir, args })

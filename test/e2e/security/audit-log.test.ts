@@ -140,7 +140,7 @@ for (const host of ['native', 'grpc-js']) {
   })
 }
 
-test('a write names its user even if it reaches a member before the login does', async () => {
+test('a write names its user even if it reaches a member before the login does', { skip: fullFormOnly }, async () => {
   const args = ['--audit-log=stdout', '--bcrypt-cost=4', '--election-timeout=5000']
   await using cluster = await startCluster({ args, proxied: true })
   const leader = await cluster.leader()
@@ -169,7 +169,9 @@ test('a write names its user even if it reaches a member before the login does',
   assert.deepEqual([line?.['client'], authors[0]?.client], ['user:ann', 'user:ann'])
 })
 
-test('the level all records reads on stdout, and a slow request is logged with its keys and sizes', async () => {
+test('the level all records reads on stdout, and a slow request is logged with its keys and sizes', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const args = ['--audit-log=stdout', '--audit-log-level=all', '--warning-unary-request-duration=1ns']
   await using server = await KeelsonProcess.start({ dataDir: data.path, args })
@@ -236,7 +238,7 @@ for (const policy of ['drop', 'reject']) {
   })
 }
 
-test('a member does not start with an audit log that it cannot use', async () => {
+test('a member does not start with an audit log that it cannot use', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   for (const [args, message] of [
     [[`--audit-log=${data.path}/missing/log`], /cannot open --audit-log=.*missing\/log/],

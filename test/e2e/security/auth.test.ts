@@ -138,7 +138,9 @@ test('users survive a restart but tokens do not, so clients log in again', async
   assert.match(metrics, /^etcd_debugging_auth_revision 7$/m)
 })
 
-test('an unused token expires, and a client with the password logs in again transparently', async () => {
+test('an unused token expires, and a client with the password logs in again transparently', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, args: [cheap, '--auth-token-ttl=1'] })
   await enableTestAuth(server.endpoint)

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { Client, readTlsFiles } from '../../../src/client/index.ts'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { eventually, eventuallyWhileRunning } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
@@ -13,7 +14,9 @@ import { testDirectory } from '../../support/temporary-directory.ts'
 
 const patient = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 
-test('a client, a proxy, a mirror, an archiver and a replica reconnect after the CA and all certificates are replaced', async (t) => {
+test('a client, a proxy, a mirror, an archiver and a replica reconnect after the CA and all certificates are replaced', {
+  skip: fullFormOnly,
+}, async (t) => {
   const directory = testDirectory(t)
   const issueFiles = async (authority: TestCa) => ({
     ca: await replaceFile(join(directory, 'ca.pem'), authority.cert),

@@ -5,13 +5,14 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { commandOutput, runCommand } from '../../support/run-command.ts'
 import { keelsonctlProgram } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
-test('input files', async (t) => {
+test('input files', { skip: fullFormOnly }, async (t) => {
   const cwd = testDirectory(t)
   const ca = new TestCa('ca')
   const server = await writePair(cwd, 'server', ca.issue({ hosts: ['127.0.0.1'] }))

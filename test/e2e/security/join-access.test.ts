@@ -68,14 +68,14 @@ test('the same holds on a standby', { skip: fullFormOnly }, async (t) => {
   await assertJoinsOnlyOnceAdded(standby.member(0), [...(await joinFlags(standby.member(0), testDirectory(t))), asRoot])
 })
 
-test('a shared secret proves a joiner', async (t) => {
+test('a shared secret proves a joiner', { skip: fullFormOnly }, async (t) => {
   const secret = await replaceFile(join(testDirectory(t), 'secret'), 'the secret of this cluster')
   await using cluster = await startCluster({ members: 1, args: [...args, `--lifecycle-secret-file=${secret}`] })
   await enableTestAuth(cluster.member(0).endpoint)
   await waitForPromotion((await cluster.newMember([`--join=${cluster.member(0).peerUrl}`])).spawn())
 })
 
-test('a peer certificate proves a joiner', async (t) => {
+test('a peer certificate proves a joiner', { skip: fullFormOnly }, async (t) => {
   const directory = testDirectory(t)
   const issuer = new TestCa('peers')
   const ca = await replaceFile(join(directory, 'ca.pem'), issuer.cert)

@@ -13,6 +13,7 @@ import { type IssueOptions, type Pair, replaceFile, TestCa, writePair } from '..
 import { TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess, type LogLine } from '../../support/keelson-process.ts'
 import { runCommand } from '../../support/run-command.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -96,7 +97,7 @@ test('peer mutual TLS: a member with a rejected certificate connects as soon as 
   assert.equal(String(await restarted.get('k')), '3')
 })
 
-test('--peer-auto-tls: members communicate with self-signed certificates', async () => {
+test('--peer-auto-tls: members communicate with self-signed certificates', { skip: fullFormOnly }, async () => {
   await using directory = await temporaryDirectory()
   const [first, second] = await optionsOf(directory.path, 2, () => ['--peer-auto-tls'])
   assert.ok(first !== undefined && second !== undefined)
@@ -109,7 +110,9 @@ test('--peer-auto-tls: members communicate with self-signed certificates', async
   assert.equal(String(await other.get('k')), 'v')
 })
 
-test('doctor warns of a CA that clients and peers share, unless the peer port accepts only its own key', async () => {
+test('doctor warns of a CA that clients and peers share, unless the peer port accepts only its own key', {
+  skip: fullFormOnly,
+}, async () => {
   await using directory = await temporaryDirectory()
   const { path } = directory
   const authority = new TestCa('company')

@@ -8,6 +8,7 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, rootLogin } from './auth-setup.ts'
@@ -37,7 +38,9 @@ test('a login survives token invalidation, also for watches, but not a new passw
   assert.equal(await getStatus('/ann/x', basic({ user: 'ann', password: 'another' })), 404)
 })
 
-test('a request that waits for a login started by a disconnected client still gets a response', async () => {
+test('a request that waits for a login started by a disconnected client still gets a response', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   // Hashing is slow enough that other logins queue behind it.
   const args = ['--http-api=meta', '--bcrypt-cost=11']
@@ -59,7 +62,7 @@ test('a request that waits for a login started by a disconnected client still ge
   for (const guess of guesses) assert.equal((await guess).status, 401)
 })
 
-test('GET /status works without a quorum, and still checks the password', async () => {
+test('GET /status works without a quorum, and still checks the password', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 2, args: ['--http-api=vault', '--bcrypt-cost=4'] })
   const { endpoint } = cluster.member(0)
   await enableTestAuth(endpoint)

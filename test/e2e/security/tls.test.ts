@@ -226,7 +226,7 @@ test("an allowed host name must match one of the certificate's subject alternati
   await rejection(server, /^client certificate authentication failed$/)
 })
 
-test('the minimum TLS version and the cipher suites follow the flags', async () => {
+test('the minimum TLS version and the cipher suites follow the flags', { skip: fullFormOnly }, async () => {
   await using at = await createTlsFixture()
   await using newest = await start(at, serverArgs(at, '--tls-min-version=TLS1.3'))
   const ca = at.authority.cert
@@ -268,7 +268,7 @@ test('http and https URLs can be served together', { skip: fullFormOnly }, async
   await rejection(server, /http request/)
 })
 
-test('http and https can share one port', async () => {
+test('http and https can share one port', { skip: fullFormOnly }, async () => {
   await using at = await createTlsFixture()
   const [port] = await freePorts(1)
   const url = `127.0.0.1:${port}`
@@ -288,7 +288,7 @@ test('http and https can share one port', async () => {
   assert.equal((await server.stop()).code, 0)
 })
 
-test('--auto-tls: generates a certificate and reuses it after a restart', async () => {
+test('--auto-tls: generates a certificate and reuses it after a restart', { skip: fullFormOnly }, async () => {
   await using at = await createTlsFixture()
   const directory = join(at.data, 'fixtures', 'client')
   const args = [...secureUrls, '--auto-tls', '--self-signed-cert-validity=2']
@@ -308,7 +308,7 @@ test('--auto-tls: generates a certificate and reuses it after a restart', async 
   assert.equal((await stat(join(directory, 'key.pem'))).mode & 0o777, 0o600)
 })
 
-test('unusable TLS files fail startup, naming the flag and the file', async () => {
+test('unusable TLS files fail startup, naming the flag and the file', { skip: fullFormOnly }, async () => {
   await using at = await createTlsFixture()
   const other = await writePair(at.path, 'other', at.authority.issue())
   await mkdir(join(at.path, 'empty'))
@@ -328,7 +328,7 @@ test('unusable TLS files fail startup, naming the flag and the file', async () =
   }
 })
 
-test('etcdctl works over mutual TLS', { skip: etcdctlMissing() ?? false }, async () => {
+test('etcdctl works over mutual TLS', { skip: fullFormOnly || (etcdctlMissing() ?? false) }, async () => {
   await using at = await createTlsFixture()
   await using server = await start(at, serverArgs(at, '--client-cert-auth', `--trusted-ca-file=${at.ca}`))
   const url = `https://${server.endpoint}`
