@@ -49,7 +49,7 @@ for (const stop of ['kill', 'stop'] as const) {
     // Only a start from an index checkpoint can do without counting the rows.
     await member.stop()
     await member.start()
-    for (const [round, name] of order.slice(1, isFullForm ? undefined : 5).entries()) {
+    for (const [round, name] of order.slice(1, isFullForm ? undefined : 4).entries()) {
       await member.client.put(`round/${round}`, name)
       if (round % 3 === 1) await member.client.call(methods.defragment, {})
       await member.client.put('last', name)
@@ -76,14 +76,14 @@ for (const stop of ['kill', 'stop'] as const) {
   })
 }
 
-for (const [leaderName, followerName, isVariant] of [
-  ['image', 'previous', true],
-  ['previous', 'image', false],
-  ['image', 'package', true],
-  ['package', 'image', true],
+for (const [leaderName, followerName] of [
+  ['image', 'previous'],
+  ['previous', 'image'],
+  ['image', 'package'],
+  ['package', 'image'],
 ] as const) {
   test(`a leader (${leaderName}) repairs a lost and a damaged state (${followerName}) with its files`, {
-    skip: (isVariant && fullFormOnly) || skip,
+    skip: fullFormOnly || skip,
   }, async () => {
     await using cluster = await startCluster({
       args: ['--election-timeout=2000', '--value-cache-bytes=1048576'],

@@ -26,15 +26,15 @@ async function writeAndReadEverywhere(members: readonly ClusterMember[]): Promis
   }
 }
 
-for (const [members, args, skip] of [
-  [5, [], false],
-  [3, [], fullFormOnly],
-  [3, fastPathFlags, fullFormOnly],
-  [5, fastPathFlags, fullFormOnly],
+for (const [members, args] of [
+  [5, []],
+  [3, []],
+  [3, fastPathFlags],
+  [5, fastPathFlags],
 ] as const) {
   const flags = args.length > 0 ? 'with the fast path' : 'with default flags'
   test(`${members} members of this build and ${version} serve no stale read under a leader of each, ${flags}`, {
-    skip: program === undefined ? missingRelease(version) : skip,
+    skip: fullFormOnly || (program === undefined && missingRelease(version)),
   }, async () => {
     const oldCount = Math.floor(members / 2)
     await using cluster = await startCluster({

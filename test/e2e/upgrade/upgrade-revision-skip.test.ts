@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { defaultRevisionBump as billion } from '../../../src/state/mvcc/types/revision-bump.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { missingRelease, previousProgram, previousRelease } from '../../support/releases.ts'
 import { restoreFlags } from '../../support/restore.ts'
@@ -49,7 +50,9 @@ test('the previous release and the floor of revisions', { skip }, async (t) => {
     assert.equal(String(await survivor.client.get('key')), 'old')
   })
 
-  await t.test("it applies the skip of a restored cluster's log, after a kill and as a late member", async () => {
+  await t.test("it applies the skip of a restored cluster's log, after a kill and as a late member", {
+    skip: fullFormOnly,
+  }, async () => {
     await using cluster = await TestCluster.create({})
     const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
     await restoreAll(cluster)
@@ -64,7 +67,9 @@ test('the previous release and the floor of revisions', { skip }, async (t) => {
     await cluster.assertConsistent()
   })
 
-  await t.test('a restored cluster that it has served does not skip at an upgrade, or for a late member', async () => {
+  await t.test('a restored cluster that it has served does not skip at an upgrade, or for a late member', {
+    skip: fullFormOnly,
+  }, async () => {
     await using cluster = await TestCluster.create({})
     const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
     await restoreAll(cluster)

@@ -73,7 +73,7 @@ function keepWriting(endpoints: readonly string[]): () => Promise<string[]> {
         isWanted ? client.put(key, key).then(() => acknowledged.push(key)) : 0,
       )
       // Writing at full speed would take most of the test's CPU time.
-      if (!isFullForm) await pause(50)
+      if (!isFullForm) await pause(250)
     }
     return acknowledged
   }
@@ -100,7 +100,7 @@ async function downgradeAndCancel(cluster: TestCluster, leader: ClusterMember): 
   }
 }
 
-test('a cluster is rolled forward, and back after kills, under writes, and each member needs a snapshot', {
+test('a cluster is rolled forward, and back after kills, under writes, with snapshots between the releases', {
   skip,
 }, async (t) => {
   await using cluster = await startCluster({
@@ -117,15 +117,17 @@ test('a cluster is rolled forward, and back after kills, under writes, and each 
       const sender = cluster.member((i + 2) % 3)
       await (await cluster.leader()).client.call(methods.moveLeader, { targetId: sender.id })
       await (program === undefined ? member.stop() : member.kill())
-      await truncateLog(sender)
+      // The first member's snapshot always comes from the other release.
+      const needsSnapshot = isFullForm || i === 0
+      if (needsSnapshot) await truncateLog(sender)
       member.program = program
       await member.start()
-      assert.equal(await installedFormat(member), 'files')
+      if (needsSnapshot) assert.equal(await installedFormat(member), 'files')
       const started = await member.running.waitForLine((line) => 'keelson-version' in line)
       assert.equal(started['keelson-version'], versionOf(member))
       // A leader of each release meets followers of the other.
       if (program === undefined && i === 0)
-        for (const leader of [member, sender, member]) await downgradeAndCancel(cluster, leader)
+        for (const leader of isFullForm ? [member, sender, member] : [member]) await downgradeAndCancel(cluster, leader)
     }
     await waitForDefaultLevel((await cluster.followers())[0] ?? assert.fail())
   }
