@@ -11,7 +11,7 @@ const skip = chromiumPath === undefined && 'no chromium on the PATH'
 // A browser on a busy machine must not make members look too inactive for a membership change.
 const args = ['--bcrypt-cost=4', '--strict-reconfig-check=false']
 
-test('administration on one member', { skip }, async (t) => {
+test('administration on one member', { skip: fullFormOnly || skip }, async (t) => {
   await using cluster = await startCluster({ members: 1, args })
   await runSteps(t, cluster, cluster.member(0).endpoint, administrationSteps)
 })

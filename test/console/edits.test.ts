@@ -92,7 +92,7 @@ const faultSteps: Steps = {
   },
 }
 
-test('edits on one member', { skip }, async (t) => {
+test('edits on one member', { skip: fullFormOnly || skip }, async (t) => {
   await using cluster = await startCluster({ members: 1, args })
   await runSteps(t, cluster, cluster.member(0).endpoint, { ...editSteps, ...permissionSteps })
 })

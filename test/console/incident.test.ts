@@ -11,13 +11,13 @@ import type { Locator } from 'playwright-core'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
-import { isFullForm } from '../support/full-form.ts'
-import { omitInspections, runStep, stored, write } from './steps/step.ts'
+import { fullFormOnly } from '../support/full-form.ts'
+import { runStep, stored, write } from './steps/step.ts'
 
 const maxClicks = 3
 
 test('the console helps during an incident', {
-  skip: chromiumPath === undefined && 'no chromium on the PATH',
+  skip: fullFormOnly || (chromiumPath === undefined && 'no chromium on the PATH'),
 }, async (t) => {
   await using cluster = await startCluster({
     proxied: true,
@@ -25,7 +25,6 @@ test('the console helps during an incident', {
   })
   const { endpoint } = await cluster.leader()
   await using tab = await Tab.open(endpoint)
-  if (!isFullForm) omitInspections(tab, /^incident-(restore|lock|copy|cluster|member|member-down|restricted)$/)
   await using client = new Client({ endpoints: [endpoint], dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
   const { page } = tab
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])

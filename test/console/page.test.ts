@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
-import { isFullForm } from '../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../support/full-form.ts'
 import { accessSteps } from './steps/access.ts'
 import { clusterSteps } from './steps/cluster.ts'
 import { hostileSteps } from './steps/hostile.ts'
@@ -19,6 +19,17 @@ import { readingSteps } from './steps/reading.ts'
 import { regionSteps } from './steps/regions.ts'
 import { omitInspections, runStep } from './steps/step.ts'
 import { writingSteps } from './steps/writing.ts'
+
+/** No step of the short form may depend on the state that these steps leave. */
+const fullFormSteps = new Set([
+  'a button goes back by an hour',
+  'a restore at a quota deletes first if that makes room, and deletes nothing otherwise',
+  'a learner is promoted and removed',
+  'root revokes permissions and disables authentication',
+  'the page reconnects to a restarted member, and offers no edits if its console is read-only',
+  'the fast path is shown as closed if only one member enables it',
+  'regions are shown with their region leaders, and a stopped region as unreachable',
+])
 
 test("the page's files total under 200 KiB compressed", () => {
   const folder = new URL('../../dist/protocols/console/page/', import.meta.url)
@@ -46,6 +57,7 @@ test('the console works in a browser', { skip: chromiumPath === undefined && 'no
     ...regionSteps,
   }
   for (const [name, step] of Object.entries(steps)) {
-    await t.test(name, () => runStep(tab, () => step({ tab, client, cluster })))
+    const skip = fullFormSteps.has(name) && fullFormOnly
+    await t.test(name, { skip }, () => runStep(tab, () => step({ tab, client, cluster })))
   }
 })

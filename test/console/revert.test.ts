@@ -4,12 +4,13 @@ import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { TestClient } from '../support/client.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { countOriginals, deleteApp, valueBytes } from '../support/revert-stories.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 test('an undo is refused if the store has filled up since its preview, and then in the preview', {
-  skip: chromiumPath === undefined && 'no chromium on the PATH',
+  skip: fullFormOnly || (chromiumPath === undefined && 'no chromium on the PATH'),
 }, async (t) => {
   const args = [`--quota-backend-bytes=${100 * valueBytes}`, `--max-request-bytes=${4 * valueBytes}`]
   await using server = await KeelsonProcess.start({

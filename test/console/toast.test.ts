@@ -3,13 +3,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { TestClient } from '../support/client.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 const dayMs = 86_400_000
 
 test('a toast stays for its own six seconds, even if the previous one expires before the next paint', {
-  skip: chromiumPath === undefined && 'no chromium on the PATH',
+  skip: fullFormOnly || (chromiumPath === undefined && 'no chromium on the PATH'),
 }, async (t) => {
   await using server = await KeelsonProcess.start({ dataDir: testDirectory(t) })
   using client = new TestClient(server.endpoint)
