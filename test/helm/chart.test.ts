@@ -29,7 +29,7 @@ for (const [name, file] of chart.valuesFiles()) {
   })
 }
 
-test("the chart's examples pass lint", { skip }, async () => {
+test("the chart's examples pass lint", { skip: fullFormOnly || skip }, async () => {
   for (const file of chart.valuesFiles(join(chart.chartFolder, 'examples')).values()) {
     assert.match(await chart.lint(file), /0 chart\(s\) failed/, file)
   }
@@ -146,7 +146,9 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
   )
 })
 
-test('metrics.auto: enables what the cluster has APIs for, unless a value overrides it', { skip }, async () => {
+test('metrics.auto: enables what the cluster has APIs for, unless a value overrides it', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const all = ['ServiceMonitor', 'PrometheusRule', 'dashboards']
   const rows = [
     { set: 'metrics.auto=false', operator: true, want: [] },
@@ -171,7 +173,7 @@ test('metrics.auto: enables what the cluster has APIs for, unless a value overri
   }
 })
 
-test('the notes describe the release and its caveats', { skip }, async (t) => {
+test('the notes describe the release and its caveats', { skip: fullFormOnly || skip }, async (t) => {
   const notesOf = notesRenderer(testDirectory(t))
   const wildcards = 'quotas./a*.keys=1,auth.roles.r.permissions[0].prefix=/b/*,auth.roles.r.permissions[0].access=read'
   assert.match(await notesOf(`${wildcards},auth.enabled=true`), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
+import { fullFormOnly } from '../support/full-form.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { at } from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
@@ -80,7 +81,7 @@ test("a dependency tolerates the parent's keys, and applies its compaction, vari
   assert.ok(!('enabled' in at<object>(pod, 'securityContext')))
 })
 
-test("the chart's own values override Bitnami's", { skip }, async () => {
+test("the chart's own values override Bitnami's", { skip: fullFormOnly || skip }, async () => {
   const text = await render(
     'quotaBackendBytes=1Gi',
     'autoCompaction.retention=1h',
@@ -181,7 +182,7 @@ test("root's password is in the Secret that the parent reads, however it is give
   }
 })
 
-test("a replica takes root from its source despite Bitnami's values", { skip }, async () => {
+test("a replica takes root from its source despite Bitnami's values", { skip: fullFormOnly || skip }, async () => {
   const values = { 'auth.rbac.create': true, 'auth.rbac.rootPassword': 'a', 'follow.endpoints': ['http://etcd:2379'] }
   await assert.rejects(renderValues(values), /auth\.rbac\.create: use follow\.authSecret/)
   const manifests = await renderValues({ ...values, 'follow.authSecret': 'source' })
@@ -218,7 +219,9 @@ test('RELEASE-etcd is a Service with a certificate for any release name, and oth
   await assert.rejects(renderValues({ nameOverride: 'store' }), /set etcd\.fullnameOverride=shop-store/)
 })
 
-test('a new release of Milvus is told which endpoints to set, and an installed one upgrades', { skip }, async () => {
+test('a new release of Milvus is told which endpoints to set, and an installed one upgrades', {
+  skip: fullFormOnly || skip,
+}, async () => {
   await assert.rejects(renderValues({ name: 'etcd' }), /externalEtcd\.endpoints=\{shop-etcd:2379\},etcd\.name='/)
   await renderValues({ name: '' })
   await renderValues({ name: 'etcd' }, 'shop', '--is-upgrade')

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { fullFormOnly } from '../support/full-form.ts'
 import { noHelm as skip, template, valuesFiles } from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 import { notesRenderer } from './notes.ts'
@@ -70,7 +71,7 @@ test('plain snapshots beside an encrypted archive need an explicit empty list', 
   assert.deepEqual(manifests.match(/\.db\.age|--recipient=\w+/g), ['--recipient=age1a'])
 })
 
-test('values that have an effect without their switch pass', { skip }, async () => {
+test('values that have an effect without their switch pass', { skip: fullFormOnly || skip }, async () => {
   const s3 = 'backup.s3.endpoint=https://minio:9000,backup.s3.existingSecret=keys'
   const accepted = [
     'auth.existingSecret=root,auth.users.gone.absent=true,quotas./a/.keys=1,restore.identitySecret=key',

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
+import { fullFormOnly } from '../support/full-form.ts'
 import {
   at,
   chartFolder,
@@ -52,7 +53,7 @@ test('a namespace and a release name give monitors, alerts, the dashboard and on
 })
 
 test('a dashboard UID changes only the UID, the title and the file name, and the notes say when to set it', {
-  skip,
+  skip: fullFormOnly || skip,
 }, async (t) => {
   const filesOf = async (...settings: readonly string[]) => {
     const found = (await render(defaults, stack, ...settings)).find(
@@ -71,7 +72,7 @@ test('a dashboard UID changes only the UID, the title and the file name, and the
   assert.doesNotMatch(await notesOf(`${stack},metrics.dashboard.uid=staging`), /duplicate UID/)
 })
 
-test('existing peers and labels stay, and no other object changes', { skip }, async () => {
+test('existing peers and labels stay, and no other object changes', { skip: fullFormOnly || skip }, async () => {
   const own =
     'metrics.serviceMonitor.labels.team=a,metrics.prometheusRule.labels.release=other,commonLabels.release=mine'
   const [before, after] = await Promise.all([render(production, own), render(production, own, stack)])
@@ -86,7 +87,9 @@ test('existing peers and labels stay, and no other object changes', { skip }, as
   assert.deepEqual(portsOpenTo(namespacePeer('monitoring'), repeated), ['metrics', 'http'])
 })
 
-test('names may be numbers or missing, and an impossible name is rejected', { skip }, async () => {
+test('names may be numbers or missing, and an impossible name is rejected', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const manifests = await render(defaults, 'metrics.prometheus.namespace=2027,metrics.prometheus.release=12345678')
   assert.deepEqual(portsOpenTo(namespacePeer('2027'), manifests), ['metrics', 'http'])
   assert.equal(manifests.find(isSelectable)?.metadata.labels?.['release'], '12345678')
@@ -99,7 +102,7 @@ test('names may be numbers or missing, and an impossible name is rejected', { sk
   await assert.rejects(render(defaults, 'metrics.prometheus.name=stack'), /name.* not allowed/)
 })
 
-test('the notes name what the monitoring still lacks', { skip }, async (t) => {
+test('the notes name what the monitoring still lacks', { skip: fullFormOnly || skip }, async (t) => {
   const notesOf = notesRenderer(testDirectory(t))
   const warnings = {
     label: /^- .*ignores the alert rules and the ServiceMonitors .*--set metrics\.prometheus\.release=/m,

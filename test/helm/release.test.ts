@@ -6,6 +6,7 @@ import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type ReleaseOptions, release } from '../../scripts/release/release.ts'
+import { fullFormOnly } from '../support/full-form.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
@@ -86,7 +87,7 @@ test('a release contains the tagged sources, and its chart refers to its image',
   assert.throws(() => release(options), /already exists/)
 })
 
-test('a failed release reports why and leaves no files', { skip }, (t) => {
+test('a failed release reports why and leaves no files', { skip: fullFormOnly || skip }, (t) => {
   const options = tagged(t)
   const rows = [
     [{ tag: 'main' }, /"main" is not a version/],

@@ -1,6 +1,7 @@
 /** How the chart adapts the alert rules to a release. `test/k8s/monitoring/chart-alerts.test.ts` evaluates the result. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fullFormOnly } from '../support/full-form.ts'
 import { at, parseManifests, noHelm as skip, template, valuesFiles } from '../support/kubernetes/chart.ts'
 import { metricsIn, type Rule, type RuleGroup, rules } from '../support/monitoring.ts'
 
@@ -32,12 +33,12 @@ test('only an enabled component raises an alert by its absence', { skip }, async
   assert.deepEqual(await onAbsence('controller.enabled=false,tls.peer.mode=off'), [])
 })
 
-test('the rules are unchanged if the user chooses the job names', { skip }, async () => {
+test('the rules are unchanged if the user chooses the job names', { skip: fullFormOnly || skip }, async () => {
   for (const setting of ['enabled=false', 'relabelings[0].targetLabel=job'])
     assert.deepEqual(await render(`metrics.serviceMonitor.${setting}`), rules(), setting)
 })
 
-test('metrics.jobName names the jobs of the monitors and of the rules', { skip }, async () => {
+test('metrics.jobName names the jobs of the monitors and of the rules', { skip: fullFormOnly || skip }, async () => {
   const set = 'metrics.auto=true,backup.archive.enabled=true,metrics.jobName=2027'
   const text = await template(valuesFiles().get('default') ?? '', { set, apiVersions: ['monitoring.coreos.com/v1'] })
   const jobs = ['2027', '2027-archive', '2027-controller']
@@ -70,7 +71,9 @@ test("the rules ignore the relabelings' labels of a pod or a node, and keep thos
   assert.deepEqual([...new Set(lists)], ['nodename, machine, row, role, node_name'])
 })
 
-test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', { skip }, async () => {
+test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const urls = async (base: string) => {
     const rendered = await render(`metrics.prometheusRule.runbookBaseUrl=${base}`)
     return rendered.flatMap(({ annotations }) => annotations?.['runbook_url'] ?? [])

@@ -1,6 +1,7 @@
 /** How individual values affect the manifests. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fullFormOnly } from '../support/full-form.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { at, type Manifest } from '../support/kubernetes/chart.ts'
 
@@ -14,14 +15,18 @@ function specOf(manifests: readonly Manifest[], kind: string, name = 'keelson'):
   return manifests.find((each) => each.kind === kind && each.metadata.name === name)?.['spec']
 }
 
-test('required host anti-affinity is added to the affinity from the values', { skip }, async () => {
+test('required host anti-affinity is added to the affinity from the values', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const set = specOf(await render('auto-tls-openshift', 'topologySpread.host=DoNotSchedule'), 'StatefulSet', 'store')
   const anti = at(set, 'template', 'spec', 'affinity', 'podAntiAffinity')
   const [, ...added] = at<readonly unknown[]>(anti, 'requiredDuringSchedulingIgnoredDuringExecution')
   assert.deepEqual(added, [{ topologyKey: 'kubernetes.io/hostname', labelSelector: at(set, 'selector') }])
 })
 
-test('common labels and annotations are on every object, but in no immutable field', { skip }, async () => {
+test('common labels and annotations are on every object, but in no immutable field', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const manifests = await render('production', 'commonLabels.team=a', 'commonAnnotations.owner=b')
   for (const { kind, metadata } of manifests) {
     assert.deepEqual([at(metadata, 'labels', 'team'), at(metadata, 'annotations', 'owner')], ['a', 'b'], kind)
@@ -30,7 +35,7 @@ test('common labels and annotations are on every object, but in no immutable fie
   assert.doesNotMatch(JSON.stringify([at(set, 'selector'), at(set, 'volumeClaimTemplates')]), /team|owner/)
 })
 
-test('global.imageRegistry applies to every image', { skip }, async () => {
+test('global.imageRegistry applies to every image', { skip: fullFormOnly || skip }, async () => {
   const rows = [
     ['keelson', 'mirror.example/keelson'],
     ['team/keelson', 'mirror.example/team/keelson'],
@@ -53,7 +58,7 @@ function findWith(name: string, value: unknown): unknown[] {
   return name in value ? [value] : Object.values(value).flatMap((nested) => findWith(name, nested))
 }
 
-test('every pod gets tolerations, a node selector and a priority class', { skip }, async () => {
+test('every pod gets tolerations, a node selector and a priority class', { skip: fullFormOnly || skip }, async () => {
   const settings = [
     'backup.archive.enabled=true,tolerations[0].key=store,priorityClassName=high',
     'nodeSelector.pool=store,controller.nodeSelector.pool=system,jobNodeSelector.pool=batch',
@@ -69,7 +74,9 @@ test('every pod gets tolerations, a node selector and a priority class', { skip 
   }
 })
 
-test('the global storage class applies to each volume without a class of its own', { skip }, async () => {
+test('the global storage class applies to each volume without a class of its own', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const rows = [
     ['global.defaultStorageClass=a', ['a', 'a', 'a']],
     ['global.defaultStorageClass=a,global.storageClass=b,persistence.storageClass=c', ['b', 'b', 'c']],
@@ -87,7 +94,9 @@ test('the global storage class applies to each volume without a class of its own
   }
 })
 
-test('extra hosts go to cert-manager as DNS names or IP addresses, according to their type', { skip }, async () => {
+test('extra hosts go to cert-manager as DNS names or IP addresses, according to their type', {
+  skip: fullFormOnly || skip,
+}, async () => {
   const certificate = specOf(await render('platform', 'tls.client.mode=certManager'), 'Certificate', 'keelson-client')
   assert.deepEqual(at(certificate, 'ipAddresses'), ['192.0.2.7', '2001:db8::7', '127.0.0.1'])
   assert.deepEqual(at<string[]>(certificate, 'dnsNames').slice(-3), [
@@ -97,7 +106,7 @@ test('extra hosts go to cert-manager as DNS names or IP addresses, according to 
   ])
 })
 
-test('custom relabelings come after the one that sets the job', { skip }, async () => {
+test('custom relabelings come after the one that sets the job', { skip: fullFormOnly || skip }, async () => {
   const settings = ['relabelings[0].targetLabel=site', 'metricRelabelings[0].action=drop']
   const manifests = await render('production', ...settings.map((setting) => `metrics.serviceMonitor.${setting}`))
   const endpoint = at(specOf(manifests, 'ServiceMonitor'), 'endpoints', '0')
@@ -117,7 +126,7 @@ test("an environment variable from the values is a string and overrides the char
   ])
 })
 
-test('an image or label that is invalid in Kubernetes is rejected', { skip }, async () => {
+test('an image or label that is invalid in Kubernetes is rejected', { skip: fullFormOnly || skip }, async () => {
   await assert.rejects(render('default', 'global.imageRegistry=https://mirror.example'), /without http/)
   await assert.rejects(render('default', 'image.repository=keelson:1.2'), /a tag in image.tag/)
   await assert.rejects(render('default', 'commonLabels.team=Data Platform'), /team is "Data Platform"/)
@@ -242,7 +251,7 @@ test('a request above its limit is rejected, whichever of them is the default', 
   await render('default', 'resources.requests.memory=2048Mi,resources.limits.cpu=0.25')
 })
 
-test('the controller and the archiver have pod annotations of their own', { skip }, async () => {
+test('the controller and the archiver have pod annotations of their own', { skip: fullFormOnly || skip }, async () => {
   const settings = 'controller.podAnnotations.of=controller,backup.archive.podAnnotations.of=archive'
   const manifests = await render('archive', settings)
   for (const component of ['controller', 'archive']) {
