@@ -30,9 +30,13 @@ function runPromtool(args: readonly string[]): void {
 
 for (const args of [
   ['check', 'rules', '--lint-fatal', 'keelson.rules.yaml'],
-  ['test', 'rules', ...testFiles],
+  ['test', 'rules', ...testFiles.slice(0, 1)],
 ])
   test(`promtool ${args.join(' ')}`, { skip }, () => runPromtool(args))
+
+test('the long situations, and those of rollouts and the controller, raise their alerts', {
+  skip: skip || fullFormOnly,
+}, () => runPromtool(['test', 'rules', ...testFiles.slice(1)]))
 
 test('each situation raises the same alerts if every target has its own node and zone', {
   skip: skip || fullFormOnly,
