@@ -1,7 +1,7 @@
 /** A random plan seldom compacts between a member's checkpoint and its next start, so these plans do it in every round. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { plainProfile } from './directed-plans.ts'
 import type { Plan } from './plan.ts'
 import { formatRunReport } from './runner/report.ts'
@@ -37,9 +37,11 @@ function planOf(seed: number): Plan {
   }
 }
 
-test("members start from a checkpoint's journal after power failures during and after compactions", async () => {
+test("members start from a checkpoint's journal after power failures during and after compactions", {
+  skip: fullFormOnly,
+}, async () => {
   let replays = 0
-  for (let seed = 1; seed <= (isFullForm ? 30 : 1) || replays === 0; seed++) {
+  for (let seed = 1; seed <= 30 || replays === 0; seed++) {
     assert.ok(seed <= 30, 'no start has replayed a journal')
     const outcome = await simulator.run({ seed, plan: planOf(seed) })
     assert.equal(outcome.violation, undefined, formatRunReport(outcome))

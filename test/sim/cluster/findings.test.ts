@@ -24,13 +24,14 @@ const findings = {
     'a forced new cluster keeps the writes that its member does not know to be committed',
 }
 
+const shortFormFindings = new Set(['full-disk-is-permanent', 'forced-cluster-drops-its-tail'])
 const seedsMax = 500
 
 const simulator = await Simulator.open(Object.keys(findings))
 after(() => simulator[Symbol.dispose]())
 
 for (const [mutant, name] of Object.entries(findings)) {
-  test(name, async (t) => {
+  test(name, { skip: !shortFormFindings.has(mutant) && fullFormOnly }, async (t) => {
     for (let seed = 1; seed <= seedsMax; seed++) {
       const plan = directedPlan(mutant, seed)
       if ((await simulator.run({ seed, plan, mutant })).violation === undefined) continue

@@ -150,7 +150,9 @@ for (const module of ['node:dns/promises', 'node:timers/promises']) {
   })
 }
 
-test('a seed runs identically in another process, with tracing, and on a real RocksDB', async () => {
+test('a seed runs identically in another process, with tracing, and on a real RocksDB', {
+  skip: fullFormOnly,
+}, async () => {
   const plan = plans.find(({ profile }) => profile.engine === 'rocksdb' && profile.members === 3)
   assert.ok(plan !== undefined)
   const first = await simulator.run({ seed: plan.seed })

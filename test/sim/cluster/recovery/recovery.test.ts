@@ -10,6 +10,8 @@ import { mutants } from './mutants.ts'
 
 /** A seed's schedule does not depend on the member's code. */
 const seeds = isFullForm ? [7, 11, 13, 20, 22, 24, 40, 43, 200] : [11, 13, 20, 24, 40]
+/** The short form checks the schedules of these seeds, but does not run them. */
+const slowSeeds = new Set([20, 24])
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)
@@ -24,7 +26,7 @@ test('under up to three faults, repairs do no worse than --auto-repair=false, an
   using simulator = await openRecoverySimulator()
   const totals = new Totals()
   for (const seed of seeds) {
-    await t.test(`seed ${seed}`, async () => {
+    await t.test(`seed ${seed}`, { skip: slowSeeds.has(seed) && fullFormOnly }, async () => {
       const verdict = await checkSeed(simulator, { seed })
       totals.add(verdict.on)
       assert.equal(verdict.violation, undefined, formatVerdict(verdict))

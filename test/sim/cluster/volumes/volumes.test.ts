@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
-import { isFullForm } from '../../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../../support/full-form.ts'
 import { patch } from '../../../support/patch.ts'
 import { patchesOf } from '../mutants.ts'
 import type { Outcome } from '../run.ts'
@@ -48,7 +48,9 @@ for (const [beginning, short, full] of [
   const length = isFullForm ? full : short
   const stories = [...enumerateStories(beginning, length).entries()]
   for (let first = 0; first < stories.length; first += storiesPerTest) {
-    test(`no story of up to ${length} steps loses a write or stays down: ${beginning}, from seed ${first}`, async () => {
+    test(`no story of up to ${length} steps loses a write or stays down: ${beginning}, from seed ${first}`, {
+      skip: beginning === 'old copies' && fullFormOnly,
+    }, async () => {
       for (const [seed, story] of stories.slice(first, first + storiesPerTest)) await assertPasses(story, seed)
     })
   }
