@@ -221,7 +221,7 @@ test('a malformed key file is named, and is read again after its correction', as
   assert.ok(await archive.exists(segmentName(1, 0)))
 })
 
-test('an unavailable store is not reported as damage', async () => {
+test('an unavailable store is not reported as damage', { skip: fullFormOnly }, async () => {
   const { location } = await createArchive({ days: 1, segments: 3 })
   bucket.intercept = ({ url }, response) =>
     url?.includes(segmentName(1, 2)) && respondWithError(response, 400, 'ExpiredToken')
@@ -232,7 +232,7 @@ test('an unavailable store is not reported as damage', async () => {
   }
 })
 
-test('the flags that are offered for a damaged end work', async (t) => {
+test('the flags that are offered for a damaged end work', { skip: fullFormOnly }, async (t) => {
   const archive = await createArchive({ days: 1, segments: 3 })
   await archive.write(segmentName(1, 2), Buffer.from('torn'))
   for (const [command, argument] of [

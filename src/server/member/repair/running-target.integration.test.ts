@@ -123,7 +123,9 @@ test('a damaged leader supplies the only intact member from its log on disk, and
   for (const member of [a, b]) await member.becomes('healthy')
 })
 
-test('a halted member stops storing entries at its memory limit, and is still repaired', async () => {
+test('a halted member stops storing entries at its memory limit, and is still repaired', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startHosts(['a', 'b', 'c'])
   const { a, b } = cluster
   await b.stop()

@@ -8,7 +8,7 @@ import { eventually } from '../../../../test/support/eventually.ts'
 import { fakePeerCalls } from '../../../../test/support/fakes/peer-calls.ts'
 import { createBulkParts, openLargeState } from '../../../../test/support/fixtures/large-state.ts'
 import { dumpReplicatedRows } from '../../../../test/support/fixtures/state-machine.ts'
-import { isFullForm } from '../../../../test/support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../../../test/support/full-form.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { testDirectory } from '../../../../test/support/temporary-directory.ts'
 import { draftMessage } from '../../../consensus/raft/message.ts'
@@ -189,7 +189,9 @@ test("the receiver gets the sender's rows and index checkpoint, and nothing that
   assert.deepEqual(blocks, ['the index'])
 })
 
-test('the install counts rows again only if they arrived as rows, which are not verified before', async (t) => {
+test('the install counts rows again only if they arrived as rows, which are not verified before', {
+  skip: fullFormOnly,
+}, async (t) => {
   const reasons = []
   for (const link of [connect(t), connect(t, { engineKind: 'memory' })]) {
     await link.transfer()
@@ -246,7 +248,7 @@ for (const [name, key, message] of [
   })
 }
 
-test('files that keep failing are sent twice, a second apart, and then as rows', async (t) => {
+test('files that keep failing are sent twice, a second apart, and then as rows', { skip: fullFormOnly }, async (t) => {
   const link = connect(t)
   for (let i = 0; i < 2; i++) await assert.rejects(link.transfer(flipIn(/sst$/)), /failed verification/)
   assert.equal(await link.transfer(flipIn(/sst$/)), 'rows')
@@ -261,7 +263,7 @@ test('the memory engine gets rows', async (t) => {
 const failure = (code: string): Error => Object.assign(new Error(`${code}: injected`), { code })
 const withFreeBytes = (bytes: number): Files => ({ ...realFiles, freeBytes: async () => bytes })
 
-test('a sender without hard links sends rows, and says so once', async (t) => {
+test('a sender without hard links sends rows, and says so once', { skip: fullFormOnly }, async (t) => {
   t.mock.method(engine as Required<Engine>, 'copyFiles', () => Promise.reject(failure('EPERM')))
   const link = connect(t)
   assert.deepEqual([await link.transfer(), await link.transfer()], ['rows', 'rows'])
@@ -355,7 +357,9 @@ test('a transfer continues its copy after each break, although the tables have b
   assert.ok((await dumpReplicatedRows(received)).equals(await dumpReplicatedRows(engine)))
 })
 
-test('a new copy reuses the delivered tables, also after a restart of the receiver', async (t) => {
+test('a new copy reuses the delivered tables, also after a restart of the receiver', {
+  skip: fullFormOnly,
+}, async (t) => {
   const wholeBytes = await measureTransfer(t)
   const link = connect(t)
   await link.breakAfter(5 * MiB)
