@@ -11,7 +11,7 @@ import { test } from 'node:test'
 import type { WatchResponse } from '../../../src/generated/etcdserverpb/watch.ts'
 import type { Event } from '../../../src/generated/mvccpb/kv.ts'
 import { methods, StreamReader, TestClient } from '../../support/client.ts'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -110,7 +110,8 @@ async function brokenOnly(work: Promise<void>): Promise<void> {
 
 for (const engine of ['rocksdb', 'memory'] as const) {
   const times = engine === 'rocksdb' ? rounds : Math.ceil(rounds / 5)
-  test(`${engine}: no acknowledged write is lost after ${times} kills under load`, async (t) => {
+  const skip = engine === 'memory' && fullFormOnly
+  test(`${engine}: no acknowledged write is lost after ${times} kills under load`, { skip }, async (t) => {
     t.diagnostic(`seed ${seed}`)
     const entropy = new SeededEntropy(seed)
     await using data = await temporaryDirectory()

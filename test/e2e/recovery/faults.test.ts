@@ -87,7 +87,9 @@ test('invalid requests get the documented error, and the next request succeeds',
   }
 })
 
-test('keys may contain any byte, and a value may be 1.5 MiB minus the request overhead', async () => {
+test('keys may contain any byte, and a value may be 1.5 MiB minus the request overhead', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   const large = randomBytes(1_572_864 - 100)
   const keys = Array.from({ length: 256 }, (_, byte) => `b/${String.fromCharCode(byte)}`)
@@ -177,7 +179,7 @@ test('a port in use is reported in one line', { skip: fullFormOnly }, async () =
   taken.close()
 })
 
-test('an unusable data directory is reported with its path', async (t) => {
+test('an unusable data directory is reported with its path', { skip: fullFormOnly }, async (t) => {
   await using data = await temporaryDirectory()
   const file = join(data.path, 'file')
   await writeFile(file, 'not a directory')

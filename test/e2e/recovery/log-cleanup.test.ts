@@ -41,14 +41,14 @@ test('a single member loses nothing with its *.log files', async (t) => {
   await using cluster = await startCluster({ members: 1, args })
   const member = cluster.member(0)
 
-  await t.test('after a crash that follows the deletion of a Raft log segment', async () => {
+  await t.test('after a crash that follows the deletion of a Raft log segment', { skip: fullFormOnly }, async () => {
     await write(member, 75, 1_000_000)
     await assertRestartKeepsKeys(cluster, 'kill')
   })
 
   for (const how of logCleanups) {
     for (const end of ['stop', 'kill'] as const) {
-      const skip = end !== (how === 'deleted' ? 'kill' : 'stop') && fullFormOnly
+      const skip = (how !== 'deleted' || end !== 'kill') && fullFormOnly
       await t.test(`if they are ${how} while it runs, before a ${end}`, { skip }, async () => {
         await write(member, 30)
         await cleanUpLogs(member.dataDir, how)
@@ -61,7 +61,7 @@ test('a single member loses nothing with its *.log files', async (t) => {
     }
   }
 
-  await t.test('after a defragmentation and a clean stop', async () => {
+  await t.test('after a defragmentation and a clean stop', { skip: fullFormOnly }, async () => {
     await member.client.call(methods.defragment, {})
     await write(member, 20)
     await assertRestartKeepsKeys(cluster, 'stop')

@@ -29,7 +29,7 @@ test('a member whose data directory is moved says to move it back, and then serv
 
 for (const paths of [[''], ['member/wal'], ['member/state', 'member/wal']]) {
   test(`a voter whose write fails after a move of DATA/${paths.join(' and ')} gives the same advice and exit code`, {
-    skip: paths[0] !== '' && fullFormOnly,
+    skip: fullFormOnly,
   }, async (t) => {
     const directory = testDirectory(t)
     await using cluster = await startCluster({ program: await copyWithSmallSegments(directory) })
@@ -51,7 +51,7 @@ for (const paths of [[''], ['member/wal'], ['member/state', 'member/wal']]) {
   })
 }
 
-test('a member that loses its data directory says to keep its --wal-dir', async (t) => {
+test('a member that loses its data directory says to keep its --wal-dir', { skip: fullFormOnly }, async (t) => {
   const walDir = join(testDirectory(t), 'wal')
   await using cluster = await startCluster({ members: 1, args: [`--wal-dir=${walDir}`] })
   const { running, dataDir } = cluster.member(0)

@@ -89,7 +89,7 @@ test('members that have all moved find each other through --initial-cluster', as
   }
 })
 
-test('a second copy of a running member is named as such and rejected', async () => {
+test('a second copy of a running member is named as such and rejected', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 2 })
   const other = cluster.member(0)
   const original = cluster.member(1)

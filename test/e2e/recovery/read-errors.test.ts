@@ -29,7 +29,9 @@ async function assertResumes({ name, client }: ClusterMember): Promise<void> {
   })
 }
 
-test('the only member resumes after a read error in a write, in a flush, in its stop and in its start', async (t) => {
+test('the only member resumes after a read error in a write, in a flush, in its stop and in its start', {
+  skip: fullFormOnly,
+}, async (t) => {
   const volume = PreloadLibrary.compile('failing-read.c')
   if (typeof volume === 'string') return t.skip(volume)
   t.after(() => volume[Symbol.dispose]())
@@ -82,7 +84,7 @@ test('the only member logs users in while it is halted', { skip: fullFormOnly },
   await eventually('the member has resumed', () => ann.put('ann/key', 'after'))
 })
 
-test('a halted member waits for free space before it reopens its state', async (t) => {
+test('a halted member waits for free space before it reopens its state', { skip: fullFormOnly }, async (t) => {
   const volume = PreloadLibrary.compile('failing-read.c')
   if (typeof volume === 'string') return t.skip(volume)
   t.after(() => volume[Symbol.dispose]())

@@ -164,7 +164,9 @@ test('a plain restore skips revisions', async (t) => {
   await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', file)
   const seen = (await atOld.put('key', 'lost')).header.revision
 
-  await t.test('equally on all members, and a member with another skip never votes', async () => {
+  await t.test('equally on all members, and a member with another skip never votes', {
+    skip: fullFormOnly,
+  }, async () => {
     await using cluster = await TestCluster.create({})
     const a = cluster.member(0)
     const b = cluster.member(1)
@@ -234,7 +236,9 @@ test('a plain restore skips revisions', async (t) => {
     assert.deepEqual(revisions, [2, 9])
   })
 
-  await t.test('and a store that has never held a key still gets its initial password', async () => {
+  await t.test('and a store that has never held a key still gets its initial password', {
+    skip: fullFormOnly,
+  }, async () => {
     const dataDir = join(directory, 'unwritten')
     const password = join(directory, 'password')
     await writeFile(password, 'secret')
@@ -245,7 +249,9 @@ test('a plain restore skips revisions', async (t) => {
     await assert.rejects(anonymous.get('key'), /user name is empty/)
   })
 
-  await t.test('except for the target of a feed, and not in a later point of an archive', async () => {
+  await t.test('except for the target of a feed, and not in a later point of an archive', {
+    skip: fullFormOnly,
+  }, async () => {
     await using target = await TestCluster.create({ members: 1 })
     const member = target.member(0)
     const forFeed = join(directory, 'feed.db')
