@@ -33,7 +33,7 @@ async function assertCopied(source: Client, replica: Client): Promise<void> {
   await assertSameState(source, replica)
 }
 
-test('a replica copies the deletion of a large prefix', async () => {
+test('a replica copies the deletion of a large prefix', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 1, args: fast })
   await using source = connect(cluster.endpoints)
   await using replica = await startReplica(cluster.endpoints, { args: fast })

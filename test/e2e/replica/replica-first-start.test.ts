@@ -21,7 +21,9 @@ async function failToFollow(dataDir: string, args: readonly string[] = []): Prom
   return keelson.transcript()
 }
 
-test('a first start deletes the download of an interrupted start before it contacts the source', async (t) => {
+test('a first start deletes the download of an interrupted start before it contacts the source', {
+  skip: fullFormOnly,
+}, async (t) => {
   const dataDir = testDirectory(t)
   const leftover = join(dataDir, 'member', 'downloads', 'keelson-snapshot-old')
   await mkdir(leftover, { recursive: true })
@@ -30,7 +32,7 @@ test('a first start deletes the download of an interrupted start before it conta
   assert.equal(existsSync(leftover), false)
 })
 
-test('the error for a missing or invalid TLS file names its flag', async (t) => {
+test('the error for a missing or invalid TLS file names its flag', { skip: fullFormOnly }, async (t) => {
   const dataDir = testDirectory(t)
   const file = join(testDirectory(t), 'client.pem')
   assert.match(
@@ -42,7 +44,9 @@ test('the error for a missing or invalid TLS file names its flag', async (t) => 
   assert.match(log, /--follow-cert .*client\.pem holds something else/)
 })
 
-test('a first start waits for a source that does not respond, with a growing timeout, and can be stopped', async (t) => {
+test('a first start waits for a source that does not respond, with a growing timeout, and can be stopped', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using source = await startCluster({ members: 1 })
   await using link = await LongLink.start([source.member(0).clientPort])
   link.hold()

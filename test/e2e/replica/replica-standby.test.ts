@@ -101,7 +101,7 @@ test('a standby keeps its users if the restored source has the same keys, but ol
   assert.deepEqual(await atReplica.auth.users(), ['alice'])
 })
 
-test('an archiver detects a restored source that has lost a compaction', { skip }, async (t) => {
+test('an archiver detects a restored source that has lost a compaction', { skip: fullFormOnly || skip }, async (t) => {
   await using source = await startSource()
   const { client } = source
   const backup = join(testDirectory(t), 'backup')

@@ -253,7 +253,9 @@ test('a standby is promoted after its source is lost, and fences it when it retu
   await replica.member(0).start()
 })
 
-test('a replica whose source was restored keeps its data and proxies its clients', { skip }, async () => {
+test('a replica whose source was restored keeps its data and proxies its clients', {
+  skip: fullFormOnly || skip,
+}, async () => {
   await using etcd = await startEtcd()
   await etcd.client.put('k', 'shared')
   const backup = await saveSnapshot(etcd.client)
@@ -295,7 +297,9 @@ test('a replica that the source has compacted past becomes diverged', { skip: fu
   assert.match((await replicaCalls(client).waitForPhase(ReplicaPhase.DIVERGED)).stopReason, /has compacted/)
 })
 
-test('a write to the target stops the feed, and this cluster stays the primary', { skip }, async () => {
+test('a write to the target stops the feed, and this cluster stays the primary', {
+  skip: fullFormOnly || skip,
+}, async () => {
   await using cluster = await startCluster({ members: 1, args: fast })
   await using client = connect(cluster.endpoints)
   await using target = await reserveEtcd()
@@ -352,7 +356,7 @@ async function failToStart(args: readonly string[], members = 1): Promise<string
   return running.transcript()
 }
 
-test('--follow rejects sources and data directories that cannot work', { skip }, async () => {
+test('--follow rejects sources and data directories that cannot work', { skip: fullFormOnly || skip }, async () => {
   await using etcd = await startEtcd()
   await using other = await startCluster({ members: 1, args: fast })
   const [closedPort] = await freePorts(1)
