@@ -74,7 +74,7 @@ test('early commit', async (t) => {
     },
   )
 
-  await t.test('is turned off by an explicit --enable-fast-path=false', async () => {
+  await t.test('is turned off by an explicit --enable-fast-path=false', { skip: fullFormOnly }, async () => {
     await restartAll('--enable-fast-path=false')
     await transferLeadershipTo(cluster, a)
     // The leader's setting decides, so members may have committed early during the restarts.
@@ -86,7 +86,7 @@ test('early commit', async (t) => {
     assert.match(await ctl('doctor'), /early commit is off/)
   })
 
-  await t.test('may differ between members, which doctor names', async () => {
+  await t.test('may differ between members, which doctor names', { skip: fullFormOnly }, async () => {
     await a.stop()
     await a.start()
     const report = await ctl('doctor')

@@ -13,7 +13,7 @@ import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { countCommits, waitForFastPathOpen } from '../../support/fast-path.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { parseMetricSamples, scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { SeededEntropy } from '../../support/simulated/entropy.ts'
@@ -31,7 +31,9 @@ async function restart(member: ClusterMember, enabled: boolean, ...more: string[
 }
 
 test('the fast path', async (t) => {
-  await using cluster = await startCluster({ proxied: true, args: ['--early-commit=false'] })
+  // The short form starts with the flag, because it skips the restarts that enable it.
+  const args = ['--early-commit=false', ...(isFullForm ? [] : ['--enable-fast-path'])]
+  await using cluster = await startCluster({ proxied: true, args })
   // With this latency, fast votes arrive well before append responses.
   cluster.setLatency(10)
   const a = cluster.member(0)
@@ -65,6 +67,7 @@ test('the fast path', async (t) => {
 
   await t.test(
     'stays closed while one member lacks the flag, and the log, status and doctor name that member',
+    { skip: fullFormOnly },
     async () => {
       for (const member of [a, b]) await restart(member, true)
       for (const leader of [c, a]) {
@@ -86,7 +89,7 @@ test('the fast path', async (t) => {
   )
 
   await t.test('opens when the last member has the flag', async () => {
-    await restart(c, true)
+    if (isFullForm) await restart(c, true)
     await writeFast()
     assert.ok((await sample(b, 'keelson_fast_proposals_total{result="fast"}')) > 0)
     await eventually('the metric and the JSON status show it open', async () => {
@@ -145,7 +148,7 @@ test('the fast path', async (t) => {
     },
   )
 
-  await t.test('stays open through a downgrade', async () => {
+  await t.test('stays open through a downgrade', { skip: fullFormOnly }, async () => {
     await ctl('downgrade', 'enable', '3.6')
     await a.running.waitForLine(({ msg }) => msg === 'The server is ready to downgrade')
     await writeFast()
@@ -167,7 +170,9 @@ test('the fast path', async (t) => {
     },
   )
 
-  await t.test('is disabled member by member, and every write has taken effect exactly once', async () => {
+  await t.test('is disabled member by member, and every write has taken effect exactly once', {
+    skip: fullFormOnly,
+  }, async () => {
     for (const member of [a, b, c]) {
       await restart(member, false)
       await writeEverywhere()

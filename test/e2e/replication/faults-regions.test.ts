@@ -9,7 +9,9 @@ import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 
 const put = (at: ClusterMember) => eventually('a put', () => at.client.put('key', ''))
 
-test('a leading region whose disk hangs logs it, steps down and rejects requests, and the others write', async () => {
+test('a leading region whose disk hangs logs it, steps down and rejects requests, and the others write', {
+  skip: fullFormOnly,
+}, async () => {
   const faultInjector = fileURLToPath(new URL('../../support/preload/hardship.mjs', import.meta.url))
   await using cluster = await TestCluster.create({ nodeArgs: ['--import', faultInjector] })
   enableCRaft(splitIntoRegions(cluster))

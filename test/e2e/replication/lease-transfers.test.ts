@@ -40,7 +40,7 @@ async function grantLease(cluster: TestCluster) {
 const moveTo = (to: ClusterMember) => (leader: ClusterMember) =>
   leader.client.call(methods.moveLeader, { targetId: to.id })
 
-test('a lease keeps its remaining time across move-leader and a rolling restart', async () => {
+test('a lease keeps its remaining time across move-leader and a rolling restart', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ args })
   const keepsTime = await grantLease(cluster)
   await keepsTime(moveTo(defined((await cluster.followers())[0], 'a member follows')))

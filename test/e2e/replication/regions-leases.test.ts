@@ -13,12 +13,15 @@ const electionTimeoutMs = 3000
 let cluster: TestCluster
 
 before(async () => {
+  if (fullFormOnly) return
   cluster = await TestCluster.create({ proxied: true, args: [`--c-raft-election-timeout=${electionTimeoutMs}`] })
   enableCRaft(splitIntoRegions(cluster))
   await cluster.startAll()
   cluster.setLatency(100)
 })
-after(() => cluster[Symbol.asyncDispose]())
+after(async () => {
+  if (!fullFormOnly) await cluster[Symbol.asyncDispose]()
+})
 
 /** Grants a lease and renews it once at the leader. */
 async function renewedLease(leader: ClusterMember, client: Client): Promise<bigint> {
@@ -27,7 +30,9 @@ async function renewedLease(leader: ClusterMember, client: Client): Promise<bigi
   return id
 }
 
-test('the leader reflects a put and a revoke that another region has already acknowledged', async () => {
+test('the leader reflects a put and a revoke that another region has already acknowledged', {
+  skip: fullFormOnly,
+}, async () => {
   const leader = await cluster.leader()
   const { client: other } = defined(
     cluster.members.find((member) => member !== leader),
@@ -42,7 +47,9 @@ test('the leader reflects a put and a revoke that another region has already ack
   await assert.rejects(client.leases.keepAliveOnce(id), /lease not found/)
 })
 
-test('a partitioned leading region promises no more lease time than its successor grants', async () => {
+test('a partitioned leading region promises no more lease time than its successor grants', {
+  skip: fullFormOnly,
+}, async () => {
   const leader = await cluster.leader()
   await using client = new Client({ endpoints: [leader.endpoint] })
   const id = await renewedLease(leader, client)

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 
-test("a write's timeout covers an election between regions", async () => {
+test("a write's timeout covers an election between regions", { skip: fullFormOnly }, async () => {
   const electionTimeoutMs = 4000
   await using cluster = await TestCluster.create({ args: [`--c-raft-election-timeout=${electionTimeoutMs}`] })
   enableCRaft(splitIntoRegions(cluster))

@@ -11,6 +11,7 @@ import { RegionsService } from '../../../src/generated/keelson/region_admin.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { truncateLog } from '../../support/large-store.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
@@ -97,7 +98,9 @@ test('doctor counts regions, and a downgrade is valid', async () => {
   assert.match(await ctl(east, 'downgrade', 'validate', '3.6'), /Downgrade validate success/)
 })
 
-test('flags that contradict the data fail startup, and a region that was down catches up from a snapshot', async () => {
+test('flags that contradict the data fail startup, and a region that was down catches up from a snapshot', {
+  skip: fullFormOnly,
+}, async () => {
   await south.kill()
   await refusedStart(
     south,
@@ -118,7 +121,7 @@ test('flags that contradict the data fail startup, and a region that was down ca
   await cluster.assertConsistent()
 })
 
-test('a member joins a region and replaces its initial member', async () => {
+test('a member joins a region and replaces its initial member', { skip: fullFormOnly }, async () => {
   await assert.rejects(west.client.call(methods.memberRemove, { id: east.id }), /last voter of east/)
   const joined = await cluster.newMember(['--enable-c-raft', '--c-raft-cluster=east', `--join=${east.peerUrl}`])
   await (await joined.start()).waitForLine(({ msg }) => msg === 'promoted to a voter')
@@ -129,7 +132,9 @@ test('a member joins a region and replaces its initial member', async () => {
   assert.equal(await get(east, 'count'), '79')
 })
 
-test('a region is added and promoted, and its vote counts once the leading region is removed', async () => {
+test('a region is added and promoted, and its vote counts once the leading region is removed', {
+  skip: fullFormOnly,
+}, async () => {
   const north = await cluster.newMember()
   const members = [{ name: north.name, peerUrls: [north.peerUrl] }]
   await assert.rejects(east.client.call(regionAdd, { name: 'west', members }), /the region west already exists/)
@@ -165,7 +170,9 @@ test('with authentication enabled, listing or changing regions requires a user',
   await assert.rejects(east.client.call(regionRemove, { name: 'south' }), /user name is empty/)
 })
 
-test('after the other regions are lost, --force-new-cluster turns a member into a plain cluster', async () => {
+test('after the other regions are lost, --force-new-cluster turns a member into a plain cluster', {
+  skip: fullFormOnly,
+}, async () => {
   await Promise.all(cluster.running.map((member) => member.kill()))
   await south.start([...plainFlags, '--force-new-cluster'])
   assert.equal(await get(south, 'count'), '79')

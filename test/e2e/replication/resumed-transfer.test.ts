@@ -51,7 +51,7 @@ async function waitForDeliveredFiles(learner: ClusterMember): Promise<void> {
   assert.notDeepEqual(await readdir(join(learner.dataDir, 'member/state.copy.delivered')), [])
 }
 
-test('a transfer continues after a broken link', async () => {
+test('a transfer continues after a broken link', { skip: fullFormOnly }, async () => {
   await using cluster = await startCluster({ members: 1, proxied: true, args })
   const { proxy, finish } = await holdTransfer(cluster)
   proxy.breakAll()
