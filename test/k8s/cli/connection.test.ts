@@ -154,7 +154,7 @@ for (const route of ['http', 'socks5'] as const) {
 for (const route of ['kubectl', 'http'] as const) {
   test(
     `an expired OIDC token is refreshed in the kubeconfig (${route})`,
-    route === 'http' ? variant : { skip },
+    variant,
     async (t) => {
       const { api, home, server, kubeconfig, configure, output } = await setUp(t, route)
       const jwt = (exp: number): string => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`
@@ -181,7 +181,7 @@ for (const route of ['kubectl', 'http'] as const) {
 }
 
 for (const route of ['kubectl', 'socks5', 'no kubectl'] as const) {
-  test(`impersonation and a throttled call work (${route})`, route === 'no kubectl' ? { skip } : variant, async (t) => {
+  test(`impersonation and a throttled call work (${route})`, variant, async (t) => {
     const { api, configure, output } = await setUp(t, route)
     configure({ token: 'sesame', as: 'me', 'as-uid': '7', 'as-groups': ['a', 'b'], 'as-user-extra': { 'x/y': ['z'] } })
     api.intercept = (_, response) =>
@@ -259,7 +259,7 @@ const volume = JSON.stringify({ freeBytes: 1, kept: [{ name: 'kept-1.1', bytes: 
 for (const route of ['kubectl', 'http'] as const) {
   test(
     `kubectl exec shares the login, and stays on the cluster (${route})`,
-    route === 'http' ? variant : { skip },
+    variant,
     async (t) => {
       const { api, tmp, configure, logInWith, countLogins, run } = await setUp(t, route)
       const other = await FakeApiServer.start(t, 0)

@@ -43,4 +43,4 @@ const rows: readonly Row[] = [
   },
 ]
 
-testUndo(rows, { hasShortForm: true })
+testUndo(rows)
