@@ -14,7 +14,7 @@ import {
 } from '../../../src/generated/keelson/explorer.ts'
 import { Code } from '../../../src/rules/errors.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory, testDirectory } from '../../support/temporary-directory.ts'
@@ -115,6 +115,7 @@ test('the explorer', async (t) => {
 
   await t.test(
     'search: runaway regular expressions do not block the member, are limited in number and stop with their caller',
+    { skip: fullFormOnly },
     async () => {
       const other = new Client(options)
       const searches = Array.from({ length: 5 }, () => search(other, { pattern: '(x+)+y', regex: true }))
@@ -258,7 +259,9 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\u202e\n' })
   })
 
-  await t.test('keelsonctl: a revert that exceeds one request runs in batches, and resumes', async () => {
+  await t.test('keelsonctl: a revert that exceeds one request runs in batches, and resumes', {
+    skip: fullFormOnly,
+  }, async () => {
     const pods = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`pods/${i + 10}`, String(i).repeat(50_000)]))
     for (const [key, value] of Object.entries(pods)) await client.kv.put(key, value)
     const revision = await write({ 'pods/11-kept': 'v', 'pods/48-kept': 'v' })
@@ -338,12 +341,13 @@ test('the explorer', async (t) => {
 
   await t.test(
     'keelsonctl: an import with an oversized value names its key and the flag, and writes nothing',
+    { skip: fullFormOnly },
     async () => {
       await using files = await temporaryDirectory()
       const path = join(files.path, 'keys.json')
       // The limits of the member's plan, of this client, and of the member's gRPC server.
       const cases = [[1_600_000], [2_200_000], [2_200_000, '--max-request-bytes=3000000']] as const
-      for (const [bytes, ...flags] of cases.slice(0, isFullForm ? cases.length : 1)) {
+      for (const [bytes, ...flags] of cases) {
         await writeFile(path, JSON.stringify({ 'over/a': 'v', 'over/logo': 'x'.repeat(bytes), 'over/z': 'v' }))
         const { status, stderr } = await ctlProcess('import', path, ...flags)
         assert.match(

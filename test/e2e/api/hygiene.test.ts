@@ -143,7 +143,7 @@ test('profiles are served only with the flag, at any log level, and never on the
   assert.equal(await statusOf(['--enable-pprof'], true), 404)
 })
 
-test('--socket-reuse-port lets two servers listen on one port', async () => {
+test('--socket-reuse-port lets two servers listen on one port', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`
@@ -153,7 +153,9 @@ test('--socket-reuse-port lets two servers listen on one port', async () => {
   assert.equal(first.endpoint, second.endpoint)
 })
 
-test('GODEBUG=http2debug=2 prints the headers of every call, even if they repeat the previous ones', async () => {
+test('GODEBUG=http2debug=2 prints the headers of every call, even if they repeat the previous ones', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path, env: { GODEBUG: 'http2debug=2' } })
   using client = new TestClient(server.endpoint)

@@ -7,7 +7,7 @@ import { methods, StreamReader, type TestClient } from '../../support/client.ts'
 import type { ClusterMember } from '../../support/cluster.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 
 async function grant(client: TestClient, ids: readonly bigint[], ttl: number): Promise<void> {
   const left = [...ids]
@@ -37,13 +37,15 @@ async function renewAll({ client }: ClusterMember, ids: readonly bigint[]): Prom
   return answers
 }
 
-test('many leases are renewed on every member, and expire together without blocking puts', async () => {
+test('many leases are renewed on every member, and expire together without blocking puts', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   const [follower] = await cluster.followers()
   const leader = await cluster.leader()
   assert.ok(follower !== undefined)
-  const living = Array.from({ length: isFullForm ? 1_000 : 50 }, (_, i) => BigInt(i + 1))
-  const dying = Array.from({ length: isFullForm ? 2_000 : 100 }, (_, i) => BigInt(i + 10_001))
+  const living = Array.from({ length: 1_000 }, (_, i) => BigInt(i + 1))
+  const dying = Array.from({ length: 2_000 }, (_, i) => BigInt(i + 10_001))
   await grant(leader.client, living, 600)
   await grant(leader.client, dying, 5)
   await leader.client.call(methods.put, { key: 'held', value: Buffer.from('x'), lease: dying[0] ?? 0n })
