@@ -138,7 +138,7 @@ test("Keelson starts from an etcd snapshot, a directory restored by etcdutl, and
   assert.deepEqual(await seen(client), before)
 })
 
-test("a migration continues etcd's response header: ids, revision and term", async (t) => {
+test("a migration continues etcd's response header: ids, revision and term", { skip: fullFormOnly }, async (t) => {
   const reason = missing()
   if (reason !== undefined) return t.skip(reason)
   await using folder = await temporaryDirectory()

@@ -206,7 +206,9 @@ test('latest does not fall back to a snapshot if the end of the archive is damag
   await assert.rejects(openLatest(target), /generation 1 .* may be the backup to restore.*truncated/)
 })
 
-test('an archiver waits for its cluster, follows it through a restore, and keeps its last state', async (t) => {
+test('an archiver waits for its cluster, follows it through a restore, and keeps its last state', {
+  skip: fullFormOnly,
+}, async (t) => {
   const [port = 0] = await freePorts(1)
   const from = join(folder, 'with-auth.db')
   const archive = await openArchive(testDirectory(t))
@@ -284,7 +286,9 @@ test("a copy writes next to production's silent archiver, and is the latest only
   assert.equal(await readRevision({}, JSON.parse(verified.stdout).generations[1].cluster_id), bump + 4)
 })
 
-test('a revision that two histories have is refused with the choices, unless a connected cluster decides', async (t) => {
+test('a revision that two histories have is refused with the choices, unless a connected cluster decides', {
+  skip: fullFormOnly,
+}, async (t) => {
   const archive = await openArchive(testDirectory(t))
   const from = join(folder, 'early.db')
   const disk = join(folder, 'restored-without-bump')

@@ -6,7 +6,7 @@ import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { releaseMissing, startEtcdCluster } from '../../support/etcd-cluster.ts'
-import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { enableCRaft } from '../../support/regions.ts'
 import { startReplica } from '../../support/replica.ts'
@@ -68,8 +68,8 @@ test('a store that is full of history reverts a small delete, and refuses a larg
   assert.equal(await countOriginals(member.client), 52)
 })
 
-test('with a copy of the old values, a revert whose writes compact its revision succeeds', async (t) => {
-  for (const more of isFullForm ? [[], ['--max-request-bytes=1572864']] : [[]]) {
+test('with a copy of the old values, a revert whose writes compact its revision succeeds', full, async (t) => {
+  for (const more of [[], ['--max-request-bytes=1572864']]) {
     await using cluster = await startOne(...more)
     const { client, endpoint } = cluster.member(0)
     const revision = await deleteApp(client, 55)
@@ -141,7 +141,7 @@ test('the quota of another member counts, also for a user without root, unless t
   assert.match((await revert(member, revision, '--user=app:a')).stdout, /45 changed/)
 })
 
-test("a replica checks a revert by its source's setting and limits, and not by its own", async () => {
+test("a replica checks a revert by its source's setting and limits, and not by its own", full, async () => {
   await using source = await startOne('--compact-to-fit=always')
   await using replica = await startReplica(source.endpoints, { args: [...args, '--compact-to-fit=never'] })
   const { client } = source.member(0)

@@ -103,7 +103,7 @@ async function breakingProxy(
   return { url: `http://127.0.0.1:${proxy.port}`, broken, [Symbol.asyncDispose]: () => proxy.close() }
 }
 
-test('--keep: deletes the oldest matching backups after the new one is verified', async () => {
+test('--keep: deletes the oldest matching backups after the new one is verified', { skip: fullFormOnly }, async () => {
   const names = ['k-20250101T000000Z.db', 'k-20250102T000000Z.db', 'k-of-somebody-else.db', 'other-20250101T000000Z.db']
   const backups = await temporaryDirectory()
   for (const name of names) await succeed(['save', join(backups.path, name)])
@@ -243,7 +243,7 @@ async function startRelay(t: TestContext, create: (listener: RequestListener) =>
 }
 
 for (const scheme of ['http', 'https', 'socks5'] as const) {
-  const skip = noS3 || (scheme !== 'http' && fullFormOnly)
+  const skip = fullFormOnly || noS3
   test(`a snapshot is saved through the ${scheme} proxy in HTTPS_PROXY, whose rejection is named`, {
     skip,
   }, async (t) => {
