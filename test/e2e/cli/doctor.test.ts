@@ -14,7 +14,7 @@ import { annLogin, enableTestAuth } from '../security/auth-setup.ts'
 
 const destructive = /force-new-cluster|member remove/
 
-test('doctor tells a member that it cannot reach from a member that is down', async (t) => {
+test('doctor tells a member that it cannot reach from a member that is down', { skip: fullFormOnly }, async (t) => {
   // A closed port would cost each run the dial timeout.
   const stranger = createServer((_request, response) => response.writeHead(404).end()).listen(0, '127.0.0.1')
   t.after(() => stranger.close())
@@ -55,7 +55,7 @@ test('doctor tells a member that it cannot reach from a member that is down', as
     assert.match(output, /^note +members +m2 responds to m1, but cannot be queried from here/m)
   })
 
-  await t.test('a learner reports on the voters', { skip: fullFormOnly }, async () => {
+  await t.test('a learner reports on the voters', async () => {
     await using client = new Client({ endpoints: [first.clientUrl] })
     const learner = await cluster.newMember(['--initial-cluster-state=existing'])
     const { member } = await eventually('the addition', () => client.cluster.add([learner.peerUrl], { learner: true }))

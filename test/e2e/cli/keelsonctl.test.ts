@@ -238,7 +238,7 @@ const onShared = (args: readonly string[], options: RunOptions = {}) =>
 const asProcessOnShared = (args: readonly string[], options: RunOptions = {}) =>
   keelsonctl(['--endpoints', shared.endpoint, ...args], options)
 
-test('the index of errors has what a large or unencoded value gets', async () => {
+test('the index of errors has what a large or unencoded value gets', { skip: fullFormOnly }, async () => {
   const index = await readFile(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8')
   const texts = [...index.matchAll(/^\| (`.*?`) \|/gm)].flatMap(([, cell = '']) => cell.slice(1, -1).split('` or `'))
   const put = async (megabytes: number, flags: readonly string[] = []) =>
@@ -492,7 +492,9 @@ test("keelsonctl make-mirror: an error names the destination's flag", async () =
   assert.match(stderr, /--dest-cacert \/dev\/null is empty/)
 })
 
-test('keelsonctl user passwd: fails for a user that was created without a password', async () => {
+test('keelsonctl user passwd: fails for a user that was created without a password', {
+  skip: fullFormOnly,
+}, async () => {
   await using server = await freshServer()
   const run = (line: string) => runAnywhere(['--endpoints', server.endpoint, ...line.split(' ')], { stdin: 'new\n' })
   for (const line of ['user add root:old', 'user grant-role root root', 'user add bot --no-password']) {

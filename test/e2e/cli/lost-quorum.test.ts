@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startCluster } from '../../support/cluster.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
-test('keelsonctl takes names for members, and stays useful once the quorum is lost', async (t) => {
+test('keelsonctl takes names for members, and stays useful once the quorum is lost', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using cluster = await startCluster({ members: 2 })
   const leader = await cluster.leader()
   const [survivor = assert.fail()] = await cluster.followers()

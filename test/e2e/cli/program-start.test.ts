@@ -66,7 +66,9 @@ test('the scripts are ASCII, which V8 keeps in one byte for each character', () 
   assert.deepEqual(lines, [])
 })
 
-test('this Node.js can require every package that a script loads, also those that are ES modules', async () => {
+test('this Node.js can require every package that a script loads, also those that are ES modules', {
+  skip: fullFormOnly,
+}, async () => {
   const required = readScripts().flatMap((text) => text.match(/\brequire\("(?!node:)[^"]+"\)/g) ?? [])
   assert.ok(required.includes('require("@kubernetes/client-node")'))
   const code = ['require("reflect-metadata")', ...new Set(required)].join(';')
@@ -77,7 +79,7 @@ test('this Node.js can require every package that a script loads, also those tha
   })
 })
 
-test('keelsonctl loads its second script only for a command that needs it', async () => {
+test('keelsonctl loads its second script only for a command that needs it', { skip: fullFormOnly }, async () => {
   const env = { ...minimalEnv, NODE_DEBUG: 'keelson', NODE_DISABLE_COMPILE_CACHE: '1' }
   const scriptsOf = async (...args: string[]) =>
     (await runCommand(process.execPath, [keelsonctlProgram, ...args], { env })).stderr.match(/[\w-]+(?=\.cjs$)/gm)
@@ -85,7 +87,9 @@ test('keelsonctl loads its second script only for a command that needs it', asyn
   assert.deepEqual(await scriptsOf('snapshot', 'status', keelsonctlProgram), ['keelsonctl', 'keelsonctl-more'])
 })
 
-test('a server runs, and its backup is encrypted, even if Node.js may not require ES modules', async () => {
+test('a server runs, and its backup is encrypted, even if Node.js may not require ES modules', {
+  skip: fullFormOnly,
+}, async () => {
   await using directory = await temporaryDirectory()
   const env = { ...minimalEnv, NODE_OPTIONS: '--no-experimental-require-module' }
   await using server = await KeelsonProcess.start({ dataDir: join(directory.path, 'data'), env })
