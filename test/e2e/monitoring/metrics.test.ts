@@ -10,6 +10,7 @@ import { limits } from '../../../src/server/member/limits.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { truncateLog } from '../../support/large-store.ts'
 import { parseMetricSamples, scrape, smallSession } from '../../support/metrics-session.ts'
@@ -223,7 +224,9 @@ test('after a small session every metric has a sample or a listed reason for hav
   assert.match(page, /^keelson_queue_depth_count\{queue="log-in-memory"\} [1-9]/m)
 })
 
-test('three members record metrics for peer traffic, snapshot markers and a sent snapshot', async () => {
+test('three members record metrics for peer traffic, snapshot markers and a sent snapshot', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster({ args: ['--snapshot-count=50', '--snapshot-catchup-entries=5'] })
   const [behind] = await cluster.followers()
   assert.ok(behind !== undefined)

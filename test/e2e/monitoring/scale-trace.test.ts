@@ -23,6 +23,7 @@ import { eventually } from '../../support/eventually.ts'
 import { type ReceivedSpan, startCollector } from '../../support/fakes/collector.ts'
 import { defaultPolicy } from '../../support/fixtures/controller.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -106,7 +107,9 @@ function withNames(members: Lifecycle, addresses: readonly string[]): Lifecycle 
 const secret = 'a secret of the whole cluster'
 const urlOfSlot = (slot: number): string => `http://k-${slot}.peers:2380`
 
-test('one trace covers a scaling operation, from the StatefulSet change to the last membership change', async () => {
+test('one trace covers a scaling operation, from the StatefulSet change to the last membership change', {
+  skip: fullFormOnly,
+}, async () => {
   const collector = await startCollector()
   await using data = await temporaryDirectory()
   const ports = await freePorts(4)

@@ -204,7 +204,7 @@ test('calls without a traced caller are sampled at the configured rate', { skip:
 
 for (const state of ['down', 'frozen']) {
   test(`a member serves requests and stops while its collector is ${state}`, {
-    skip: state === 'down' && fullFormOnly,
+    skip: fullFormOnly,
   }, async (t) => {
     await using data = await temporaryDirectory()
     const collector = await startCollector()
@@ -233,7 +233,9 @@ for (const state of ['down', 'frozen']) {
   })
 }
 
-test('the SDK is loaded only when tracing is enabled, and never with a context manager', async (t) => {
+test('the SDK is loaded only when tracing is enabled, and never with a context manager', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using data = await temporaryDirectory()
   const collector = await startCollector()
   t.after(collector.close)

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { MetricsText } from '../../../src/operations/metrics/metrics-text.ts'
 import { type ClusterMember, startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { scrape } from '../../support/metrics-session.ts'
 
 const writes = 20
@@ -57,7 +58,9 @@ async function checkWrites(members: readonly ClusterMember[], leader: ClusterMem
   }
 }
 
-test('the Raft and apply metrics count each write once, through the leader or a follower', async () => {
+test('the Raft and apply metrics count each write once, through the leader or a follower', {
+  skip: fullFormOnly,
+}, async () => {
   await using cluster = await startCluster()
   for (const role of ['leader', 'follower']) {
     // An election, or the entries that a new cluster writes by itself, can disturb an attempt.
