@@ -68,7 +68,9 @@ test('all services are forwarded, fifty watchers of a range share one upstream w
   assert.deepEqual(await proxy.stop(), { code: 0, signal: null })
 })
 
-test('proxies with the same prefix discover each other within their namespace, and a stopped one is removed', async () => {
+test('proxies with the same prefix discover each other within their namespace, and a stopped one is removed', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using member = await KeelsonProcess.start({ dataDir: data.path })
   const args = (name: string): string[] => [

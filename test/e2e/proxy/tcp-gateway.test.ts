@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestClient } from '../../support/client.ts'
 import { freePorts } from '../../support/free-port.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { assertStartFails, KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -32,7 +33,9 @@ test('a gateway that would forward to itself is rejected', async () => {
   await assertStartFails(KeelsonProcess.startProxy('gateway', own), /should not resolve to the gateway listen addr/)
 })
 
-test('a gateway starts and serves while the name of one endpoint does not resolve', async () => {
+test('a gateway starts and serves while the name of one endpoint does not resolve', {
+  skip: fullFormOnly,
+}, async () => {
   await using data = await temporaryDirectory()
   await using member = await KeelsonProcess.start({ dataDir: data.path })
   // An empty label makes the lookup fail without a DNS query.
