@@ -74,7 +74,7 @@ describe('an installation from npm', () => {
   })
 })
 
-describe('the image', () => {
+describe('the image', { skip: fullFormOnly }, () => {
   const copy = testDirectory({ after })
   const program = join(copy, 'dist/cli/keelson.js')
   const keelsonctl = join(copy, 'dist/cli/keelsonctl.js')
@@ -90,9 +90,7 @@ describe('the image', () => {
   }
 
   for (const limitMiB of [128, 256, 1024, 0]) {
-    test(`V8 accepts a member's caches with --memory-limit-bytes of ${limitMiB} MiB`, {
-      skip: limitMiB !== 256 && fullFormOnly,
-    }, async (t) => {
+    test(`V8 accepts a member's caches with --memory-limit-bytes of ${limitMiB} MiB`, async (t) => {
       const args = [`--memory-limit-bytes=${limitMiB * 2 ** 20}`, '--quota-backend-bytes=16000000000']
       const found = await startMember(t, { program, args, env: { NODE_DISABLE_COMPILE_CACHE: '1' } })
       assert.deepEqual(found, ['accepted keelson', 'accepted keelson-server'])
@@ -109,13 +107,13 @@ describe('the image', () => {
     assert.deepEqual(found, ['keelsonctl version', 'rejected keelsonctl', 'none keelsonctl'])
   })
 
-  test('a program runs with a damaged cache', { skip: fullFormOnly }, async (t) => {
+  test('a program runs with a damaged cache', async (t) => {
     change(t, cache, (text) => text.slice(0, 1000).padEnd(text.length - 1000, 'x') + text.slice(-1000))
     const found = await runVersion([keelsonctl], imageEnvironment.keelsonctl)
     assert.deepEqual(found, ['keelsonctl version', 'none keelsonctl'])
   })
 
-  test('a change of the script takes effect although it keeps the length', { skip: fullFormOnly }, async (t) => {
+  test('a change of the script takes effect although it keeps the length', async (t) => {
     change(t, script, (text) => text.replaceAll(' version: ', ' VERSION: '))
     const found = await runVersion([keelsonctl], imageEnvironment.keelsonctl)
     assert.deepEqual(found, ['keelsonctl VERSION', 'none keelsonctl'])
@@ -149,7 +147,7 @@ describe('the image', () => {
     ],
   }
   for (const [name, [message, cause]] of Object.entries(faults)) {
-    test(`the training fails if ${name}`, { skip: name !== 'a member cannot start' && fullFormOnly }, async (t) => {
+    test(`the training fails if ${name}`, async (t) => {
       cause(t)
       const { status, stderr } = await runCommand(process.execPath, [join(copy, 'deploy/train-code-caches.ts')])
       assert.equal(status, 1)

@@ -7,6 +7,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { builtProgram, KeelsonProcess } from '../../support/keelson-process.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { container, insideOf, lacksPidNamespaces as skip } from '../../support/pid-namespace.ts'
@@ -51,7 +52,7 @@ test('keelsonctl as process 1 exits on a signal that its command does not handle
   assert.equal((await client.ended()).code, 143)
 })
 
-test('the controller as process 1 exits on a signal while it loads', { skip }, async (t) => {
+test('the controller as process 1 exits on a signal while it loads', { skip: fullFormOnly || skip }, async (t) => {
   // Every program adds this listener before it loads its main modules.
   const code = `process.on('newListener', (name) => name === 'SIGUSR1' && process.kill(process.pid, 'SIGTERM'))`
   const program = join(builtProgram, '../keelson-controller.js')

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { freePorts } from '../../support/free-port.ts'
-import { isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
@@ -14,25 +14,27 @@ async function output(...words: string[]): Promise<string> {
   return stdout
 }
 
-test('members, proxies and keelsonctl take :PORT, and --enable-c-raft alone forms one region', async (t) => {
+test('members, proxies and keelsonctl take :PORT, and --enable-c-raft alone forms one region', {
+  skip: fullFormOnly,
+}, async (t) => {
   await using directory = await temporaryDirectory()
   const ports = await freePorts(8)
   const [gatewayPort, proxyPort] = ports.slice(6)
-  const names = isFullForm ? ['n1', 'n2', 'n3'] : ['n1']
+  const names = ['n1', 'n2', 'n3']
   const cluster = names.map((name, i) => `${name}=http://127.0.0.1:${ports[3 + i]}`).join()
   await using n1 = member(0)
-  await using n2 = isFullForm ? member(1) : undefined
-  await using n3 = isFullForm ? member(2) : undefined
+  await using n2 = member(1)
+  await using n3 = member(2)
   function member(i: number): KeelsonProcess {
     const own = [`--name=${names[i]}`, `--data-dir=${directory.path}/${i}`, `--initial-cluster=${cluster}`]
     const listen = [`--client-listen=:${ports[i]}`, `--peer-listen=:${ports[3 + i]}`]
     return KeelsonProcess.spawnWith([...own, ...listen, '--enable-c-raft'])
   }
-  for (const each of [n1, n2, n3]) await each?.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+  for (const each of [n1, n2, n3]) await each.waitForLine(({ msg }) => msg === 'ready to serve client requests')
 
   await t.test('keelsonctl', async () => {
     assert.equal(await output(`--endpoints=:${ports[0]}`, 'put', 'foo', 'bar'), 'OK\n')
-    assert.equal(await output('--endpoint', `localhost:${ports[1 % names.length]}`, 'get', 'foo'), 'foo\nbar\n')
+    assert.equal(await output('--endpoint', `localhost:${ports[1]}`, 'get', 'foo'), 'foo\nbar\n')
   })
 
   await t.test('the region', async () => {

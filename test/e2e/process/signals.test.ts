@@ -9,6 +9,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
@@ -45,7 +46,7 @@ test('the server and keelsonctl ignore SIGUSR1 and SIGUSR2', async () => {
   assert.doesNotMatch(server.transcript() + watch.output, /Debugger/)
 })
 
-test('the controller ignores SIGUSR1 and SIGUSR2', async (t) => {
+test('the controller ignores SIGUSR1 and SIGUSR2', { skip: fullFormOnly }, async (t) => {
   await using data = await temporaryDirectory()
   const api = createServer((_request, response) => response.writeHead(503).end()).listen(0, '127.0.0.1')
   t.after(() => api.close().closeAllConnections())

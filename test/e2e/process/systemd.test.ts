@@ -57,7 +57,9 @@ test('a start without peers reports that it waits, and does not extend the timeo
   assert.equal((await systemd.next()).text, 'STOPPING=1')
 })
 
-test('a start extends the timeout while it reads data, and no longer', { skip: notifySocketMissing }, async (t) => {
+test('a start extends the timeout while it reads data, and no longer', {
+  skip: fullFormOnly || notifySocketMissing,
+}, async (t) => {
   await using systemd = await NotifySocket.open()
   process.env['NOTIFY_SOCKET'] = systemd.path
   t.after(() => delete process.env['NOTIFY_SOCKET'])
