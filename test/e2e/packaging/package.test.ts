@@ -1,4 +1,4 @@
-/** Runs `npm pack` in a clone and installs the tarball without a compiler. In the full form, `npm pack` must also build. */
+/** Checks the package's list of files. The full form also runs `npm pack` in a clone, and installs the tarball without a compiler. */
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../../support/client-guide.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
+import { fullFormOnly } from '../../support/full-form.ts'
 import {
   assertProgramsWork,
   emptyProject,
@@ -18,18 +18,32 @@ import {
   projectRoot,
 } from '../../support/installation.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { commandOutput } from '../../support/run-command.ts'
 
 /** Installed by the test instead of as a development dependency, because only one example uses it. */
 const vitest = 'vitest@4.1.12'
 
-test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, async (t) => {
+test('the package contains the entry points of package.json, and the console', async () => {
+  const manifest = JSON.parse(await readFile(join(projectRoot, 'package.json'), 'utf8'))
+  const entryPoints = JSON.stringify([manifest.bin, manifest.exports]).match(/dist\/[^"]+/g) ?? assert.fail('none found')
+  const args = ['pack', '--dry-run', '--ignore-scripts', '--json']
+  const [tarball] = Object.values<{ files: { path: string }[] }>(
+    JSON.parse(await commandOutput('npm', args, { cwd: projectRoot })),
+  )
+  const packed = new Set(tarball?.files.map(({ path }) => path))
+  const required = [...entryPoints, 'dist/programs/keelsonctl.cjs', 'dist/protocols/console/page/app.js']
+  assert.deepEqual(
+    required.filter((path) => !packed.has(path)),
+    [],
+  )
+})
+
+test('the tarball installs without a compiler', { skip: fullFormOnly || noPrebuiltRocksDb }, async (t) => {
   const machine = await machineWithoutCompiler(t)
   const { home, clone, run } = machine
   const orphan = 'dist/consensus/raft/source-is-gone.js'
-  if (isFullForm) {
-    await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
-    await writeFile(join(clone, orphan), '')
-  } else await cp(join(projectRoot, 'dist'), join(clone, 'dist'), { recursive: true })
+  await mkdir(join(clone, 'dist/consensus/raft'), { recursive: true })
+  await writeFile(join(clone, orphan), '')
   const packed = join(home, (await run(clone, 'npm', 'pack', '--silent', '--pack-destination', home)).trim())
   const project = await emptyProject(machine)
 
@@ -59,18 +73,17 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
       await writeFile(join(fork, 'index.js'), `console.log('fork of ${name}'); process.exit()`)
       forks.set(name, fork)
     }
-    if (isFullForm) await installOverrides(machine, project, forks)
-    else await replaceInPlace(project, forks)
+    await installOverrides(machine, project, forks)
     for (const [name, command] of Object.entries(replaced))
       assert.equal(await runInstalled(command), `fork of ${name}\n`)
-    if (isFullForm) await installOverrides(machine, project, new Map())
+    await installOverrides(machine, project, new Map())
   })
 
-  await t.test('output without a source is not packed', { skip: fullFormOnly }, () => {
+  await t.test('output without a source is not packed', () => {
     assert.ok(!existsSync(join(project, 'node_modules/keelson', orphan)))
   })
 
-  await t.test('the examples for node:test and Vitest pass', { skip: fullFormOnly }, async () => {
+  await t.test('the examples for node:test and Vitest pass', async () => {
     await cp(join(projectRoot, 'examples'), project, { recursive: true })
     await run(project, 'node', 'node-test/sessions.test.mjs')
     await run(project, 'npm', 'install', '--ignore-scripts', vitest)
@@ -84,7 +97,7 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
     )
   })
 
-  await t.test('globally', { skip: fullFormOnly }, async () => {
+  await t.test('globally', async () => {
     await run(home, 'npm', 'install', '--global', packed)
     await assertProgramsWork(machine, machine.globalBin)
   })
@@ -96,7 +109,6 @@ test('the tarball installs without a compiler', { skip: noPrebuiltRocksDb }, asy
   ] as const) {
     await t.test(
       `the global commands accept Voyager-DB's command lines: ${[`cluster of ${size}`, ...flags].join(' ')}`,
-      { skip: fullFormOnly },
       (t) => checkVoyagerCluster(t, machine, size, flags),
     )
   }
@@ -114,16 +126,6 @@ async function installOverrides({ run }: Machine, project: string, forks: Forks)
   await writeFile(manifest, JSON.stringify({ ...JSON.parse(await readFile(manifest, 'utf8')), overrides }))
   for (const name of ['package-lock.json', 'node_modules']) await rm(join(project, name), { recursive: true })
   await run(project, 'npm', 'install')
-}
-
-/** Puts the forks where npm's `overrides` would, without the cost of a second installation. */
-async function replaceInPlace(project: string, forks: Forks): Promise<void> {
-  for (const [name, fork] of forks) {
-    const nested = join(project, 'node_modules/keelson/node_modules', name)
-    const installed = existsSync(nested) ? nested : join(project, 'node_modules', name)
-    await rm(installed, { recursive: true })
-    await cp(fork, installed, { recursive: true })
-  }
 }
 
 async function checkVoyagerCluster(
