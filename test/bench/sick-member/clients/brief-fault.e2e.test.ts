@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { fullFormOnly } from '../../../support/full-form.ts'
 import { hasGo } from '../../../support/install.ts'
 import { buildGenerators } from '../../../support/load-generators.ts'
 import { libraries } from './libraries.ts'
@@ -9,7 +10,9 @@ import { diskPause } from './situations.ts'
 
 const skip = process.platform === 'linux' && hasGo() ? false : 'the comparison needs Linux and Go'
 
-test('no client loses a watch, a lease or a lock in a disk pause of four seconds', { skip }, async ({ signal }) => {
+test('no client loses a watch, a lease or a lock in a disk pause of four seconds', {
+  skip: fullFormOnly || skip,
+}, async ({ signal }) => {
   buildGenerators()
   const { experiences } = await runSituation(
     { name: 'build', build: {} },
