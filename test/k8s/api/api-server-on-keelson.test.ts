@@ -10,14 +10,14 @@ import { eventually } from '../../support/eventually.ts'
 import { countCommits } from '../../support/fast-path.ts'
 import { ApiServerStore } from '../../support/kubernetes/api-server-store.ts'
 import { ConfigMaps, numbered } from '../../support/kubernetes/config-maps.ts'
-import { ControlPlane, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { ControlPlane, full, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
 
 /** More than the 500 objects of a page of kubectl. */
-const many = 10_000
+const many = full ? 10_000 : 600
 const callers = 32
-/** A paged list expires after one to two intervals, which must be long enough for that many objects. */
-const compactionSeconds = 30
+/** A paged list expires after one to two intervals, so more objects need a longer one. */
+const compactionSeconds = full ? 30 : 5
 
 let store: ApiServerStore | undefined
 let plane: ControlPlane | undefined
@@ -34,7 +34,7 @@ function parts(): { store: ApiServerStore; plane: ControlPlane; configMaps: Conf
 }
 
 before(async () => {
-  if (skipLong) return
+  if (skip) return
   store = await ApiServerStore.start([`--etcd-compaction-interval=${compactionSeconds}s`])
   plane = await ControlPlane.up(store.programs)
   api = new KubeApi(plane.kubeconfig, callers + 2)
@@ -65,9 +65,7 @@ test('a Deployment rolls out through the controllers, scheduler and nodes', { sk
   await plane.kubectl('rollout', 'status', 'deployment/web', '--timeout=60s')
 })
 
-test(`${many} ConfigMaps: kubectl lists them with and without paging, and a watch sees each`, {
-  skip: skipLong,
-}, async (t) => {
+test(`${many} ConfigMaps: kubectl lists them with and without paging, and a watch sees each`, { skip }, async (t) => {
   const { configMaps } = parts()
   watching = configMaps.watch(await configMaps.resourceVersion(), seen, end.signal)
   const startMs = performance.now()
@@ -82,7 +80,7 @@ test(`${many} ConfigMaps: kubectl lists them with and without paging, and a watc
   assert.ok((await countCommits('early', parts().store.cluster.running)) > 0, 'followers committed writes early')
 })
 
-test('the API server compacts, and reports old versions as gone', { skip: skipLong }, async () => {
+test('the API server compacts, and reports old versions as gone', { skip }, async () => {
   const { store, configMaps } = parts()
   const old = await configMaps.resourceVersion()
   assert.equal(await configMaps.statusOfListAt(old), 200)

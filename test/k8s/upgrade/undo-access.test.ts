@@ -43,4 +43,4 @@ const rows: readonly Row[] = [
   },
 ]
 
-testUndo(rows)
+testUndo(rows, { hasShortForm: true })

@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Client, type ClientOptions } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
 import { at } from '../../support/kubernetes/chart.ts'
-import { apiPollMs, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { apiPollMs, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { pluginEnvironment, pluginOutput } from '../../support/kubernetes/kubectl-plugin.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { ChartRelease } from '../chart-release.ts'
@@ -84,13 +84,14 @@ export async function archiveIsCurrent(): Promise<true> {
 
 const ways = { 'helm rollback': installWithHelm, 'the earlier manifests': installWithManifests }
 
-/** Adds a test for each row and way. Only the full form runs them. */
-export function testUndo(rows: readonly Row[]): void {
-  release = new ChartRelease(skipLong)
+/** Adds a test for each row and way. The short form runs only the first row of a file that asks for it, with Helm. */
+export function testUndo(rows: readonly Row[], { hasShortForm = false } = {}): void {
+  release = new ChartRelease(hasShortForm ? skip : skipLong)
   for (const [way, install] of Object.entries(ways)) {
     for (const row of rows) {
-      test(`${row.feature} is undone by ${way}`, { skip: skipLong }, async (t) => {
-        t.after(() => release.emptyNamespace())
+      const isShortForm = hasShortForm && row === rows[0] && install === installWithHelm
+      test(`${row.feature} is undone by ${way}`, { skip: isShortForm ? skip : skipLong }, async (t) => {
+        if (!skipLong) t.after(() => release.emptyNamespace())
         await row.prepare?.()
         const installer = await install(release, home, [...base, ...(row.from ?? [])])
         await updated()
