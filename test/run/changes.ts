@@ -65,7 +65,7 @@ export const rows: readonly Row[] = [
     tests: ['test/sim/cluster/repair/'],
   },
   { paths: member('history/', 'identity/'), tests: below('test/sim/cluster', 'rollback/', 'volumes/') },
-  { paths: ['src/state/cluster/replica-', ...member('state/replica-')], tests: ['test/sim/replica/'] },
+  { paths: ['src/state/cluster/replica-', 'src/state/mvcc/types/revision-pins', ...member('state/replica-')], tests: ['test/sim/replica/'] },
   { paths: member('availability/'), tests: ['test/sim/cluster/sick/'] },
   {
     paths: below('src/protocols/api/calls', 'outage', 'watch-failover'),

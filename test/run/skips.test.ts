@@ -14,8 +14,8 @@ function runFile(t: TestContext, body: string, { file = 'a.mjs', CI = 'true' } =
   writeFileSync(join(cwd, file), `import { describe, test } from 'node:test'\n${body}`)
   const env = { CI, KEELSON_TEST_RESULTS: join(cwd, 'results') }
   const { status } = spawnSync(process.execPath, [runner, '1', '600000', file], { cwd, env })
-  const result = JSON.parse(readFileSync(env.KEELSON_TEST_RESULTS, 'utf8'))
-  return { status, ...(result as { passed: number; failures: string[]; skipped: string[] }) }
+  const { passed, failures, skipped } = JSON.parse(readFileSync(env.KEELSON_TEST_RESULTS, 'utf8'))
+  return { status, passed: passed as number, failures: failures as string[], skipped: skipped as string[] }
 }
 
 const everyKindOfSkip = `

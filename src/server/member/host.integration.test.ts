@@ -61,7 +61,7 @@ class Group implements AsyncDisposable {
         onSnapshot: () => Promise.reject(new Error('a leader takes no state')),
         isRemoved: () => false,
         members: () => [],
-        versions: () => ({}),
+        versions: () => ({ release: '0.10.0' }),
         // A member asks a voter for its release at the start, and for its history before it installs a snapshot.
         rpc: serveCalls({
           fitSettings: () => ({ isEnabled: false, quotaBytes: 0, heapBytes: 0, processBytes: 0, valueCacheBytes: 0 }),

@@ -44,7 +44,9 @@ test('members restored from different backups serve only once a majority agrees,
   }
   assert.equal((await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'member', 'list'])).status, 0)
   const { stdout } = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'doctor'])
-  assert.match(stdout.replace(/\s+/g, ' '), /different histories: .*is at revision \d*3, \S+ is at revision \d*2/)
+  const histories = /different histories: .*is at revision (\d+), \S+ is at revision (\d+)/
+  const [, newer, older] = histories.exec(stdout.replace(/\s+/g, ' ')) ?? assert.fail(stdout)
+  assert.equal(Number(newer), Number(older) + 1)
   const listed = await runKeelsonctl([`--endpoints=${a.clientUrl}`, 'member', 'list'])
   assert.match(listed.stdout + listed.stderr, new RegExp(`${c.peerUrl}.*data differs.*may be outdated`, 's'))
 
@@ -53,7 +55,7 @@ test('members restored from different backups serve only once a majority agrees,
   for (const member of [b, c]) assert.equal(await eventually('a read', () => read(member, 'k')), 'older')
   const saved = await runKeelsonctl(['snapshot', 'save', '--data-dir', a.dataDir, backup('kept')])
   assert.equal(saved.status, 0, saved.stderr)
-  assert.match(saved.stderr, /has diverged.*up to revision \d*3 /s)
+  assert.match(saved.stderr, new RegExp(`has diverged.*up to revision ${newer} `, 's'))
 })
 
 for (const isRecent of [true, false]) {

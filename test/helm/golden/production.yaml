@@ -676,7 +676,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: keelson-backup-bind-cba77d07
+  name: keelson-backup-bind-847066a7
   namespace: "keelson"
   labels:
     helm.sh/chart: keelson-0.10.0

@@ -251,8 +251,8 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   'revert-keeps-new-keys': [
     patch(
       'protocols/api/explorer/plan.ts',
-      'if (old === undefined ||',
-      'if (BROKEN && !old) return; else if (old === undefined ||',
+      'if (isSame(now, old))',
+      'if (BROKEN && !old) return; else if (isSame(now, old))',
     ),
   ],
   'quota-usage-wrong-after-start': [
