@@ -95,7 +95,7 @@ if (unchecked > 0)
   console.log(`${unchecked} others have not passed on these sources with ${run.variant}: --resume runs them`)
 
 await compile()
-const atOnce = numberOf('--test-concurrency', 2 * availableParallelism())
+const atOnce = numberOf('--test-concurrency', 2 * availableParallelism() + 1)
 const timeoutMs = numberOf('--test-timeout', 15 * 60_000)
 const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|only)/.test(option))
 // Node.js treats a file as a test too, and skips it entirely unless its name matches a pattern.

@@ -34,9 +34,13 @@ for (const args of [
 ])
   test(`promtool ${args.join(' ')}`, { skip }, () => runPromtool(args))
 
-test('the long situations, and those of rollouts and the controller, raise their alerts', {
-  skip: skip || fullFormOnly,
-}, () => runPromtool(['test', 'rules', ...testFiles.slice(1)]))
+test(
+  'the long situations, and those of rollouts and the controller, raise their alerts',
+  {
+    skip: skip || fullFormOnly,
+  },
+  () => runPromtool(['test', 'rules', ...testFiles.slice(1)]),
+)
 
 test('each situation raises the same alerts if every target has its own node and zone', {
   skip: skip || fullFormOnly,

@@ -65,11 +65,14 @@ export const rows: readonly Row[] = [
     tests: ['test/sim/cluster/repair/'],
   },
   { paths: member('history/', 'identity/'), tests: below('test/sim/cluster', 'rollback/', 'volumes/') },
-  { paths: ['src/state/cluster/replica-', 'src/state/mvcc/types/revision-pins', ...member('state/replica-')], tests: ['test/sim/replica/'] },
+  {
+    paths: ['src/state/cluster/replica-', 'src/state/mvcc/types/revision-pins', ...member('state/replica-')],
+    tests: ['test/sim/replica/'],
+  },
   { paths: member('availability/'), tests: ['test/sim/cluster/sick/'] },
   {
     paths: below('src/protocols/api/calls', 'outage', 'watch-failover'),
-    tests: ['test/bench/sick-member/clients/brief-fault'],
+    full: ['test/bench/sick-member/clients/brief-fault'],
   },
   { paths: below('src/protocols/api/locks', 'lock-queue', 'queue-'), full: ['test/sim/cluster/sick/'] },
   // The tests of a layer also cover the layers below it.

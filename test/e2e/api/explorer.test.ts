@@ -143,30 +143,33 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('r'), { ...yesterday, r0: 'outside' })
   })
 
-  await t.test('locks list their waiters, and neither a lock nor a key of an ended lease is restored implicitly', async () => {
-    for (const id of [0xbn, 0xan]) {
-      await client.leases.grant(3600, { id })
-      for (const name of ['', 'x-']) await client.kv.put(`lock/${name}${id.toString(16)}`, '', { leaseId: id })
-    }
-    const { header, locks } = await client.call(methods.locks, {})
-    assert.deepEqual(
-      locks.map(({ name, claims }) => [name, ...claims.map(({ lease }) => lease)]),
-      [['lock', 0xbn, 0xan]],
-    )
-    await client.leases.revoke(0xbn)
-    await client.kv.delete('lock/', { prefix: true })
-    const value = { key: 'lock/', prefix: true, revision: header?.revision ?? 0 }
-    const { changes } = await apply(client, { case: 'revert', value })
-    assert.deepEqual(
-      changes.map(({ action }) => action),
-      [ChangeAction.SKIP, ChangeAction.SKIP, ChangeAction.CREATE, ChangeAction.SKIP],
-    )
-    await apply(client, { case: 'revert', value: { ...value, dropEndedLeases: true } })
-    assert.deepEqual(
-      (await client.kv.get('lock/', { prefix: true })).kvs.map(({ key, leaseId }) => `${key} ${leaseId}`),
-      ['lock/x-a 10', 'lock/x-b 0'],
-    )
-  })
+  await t.test(
+    'locks list their waiters, and neither a lock nor a key of an ended lease is restored implicitly',
+    async () => {
+      for (const id of [0xbn, 0xan]) {
+        await client.leases.grant(3600, { id })
+        for (const name of ['', 'x-']) await client.kv.put(`lock/${name}${id.toString(16)}`, '', { leaseId: id })
+      }
+      const { header, locks } = await client.call(methods.locks, {})
+      assert.deepEqual(
+        locks.map(({ name, claims }) => [name, ...claims.map(({ lease }) => lease)]),
+        [['lock', 0xbn, 0xan]],
+      )
+      await client.leases.revoke(0xbn)
+      await client.kv.delete('lock/', { prefix: true })
+      const value = { key: 'lock/', prefix: true, revision: header?.revision ?? 0 }
+      const { changes } = await apply(client, { case: 'revert', value })
+      assert.deepEqual(
+        changes.map(({ action }) => action),
+        [ChangeAction.SKIP, ChangeAction.SKIP, ChangeAction.CREATE, ChangeAction.SKIP],
+      )
+      await apply(client, { case: 'revert', value: { ...value, dropEndedLeases: true } })
+      assert.deepEqual(
+        (await client.kv.get('lock/', { prefix: true })).kvs.map(({ key, leaseId }) => `${key} ${leaseId}`),
+        ['lock/x-a 10', 'lock/x-b 0'],
+      )
+    },
+  )
 
   await t.test(
     'copy and rename work, and an edit that overlaps, repeats a key or is too large changes nothing',
@@ -259,30 +262,36 @@ test('the explorer', async (t) => {
     assert.deepEqual(await read('c/'), { 'c/k': 'red\x1b[0m\u202e\n' })
   })
 
-  await t.test('keelsonctl: a revert that exceeds one request runs in batches, and resumes', {
-    skip: fullFormOnly,
-  }, async () => {
-    const pods = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`pods/${i + 10}`, String(i).repeat(50_000)]))
-    for (const [key, value] of Object.entries(pods)) await client.kv.put(key, value)
-    const revision = await write({ 'pods/11-kept': 'v', 'pods/48-kept': 'v' })
-    const wanted = await read('pods/')
-    for (const key of Object.keys(pods)) await client.kv.delete(key)
-    const command = ['revert', 'pods/', `--to-revision=${revision}`]
-    const dry = await ctl(...command, '--dry-run')
-    assert.match(dry.stdout, /Dry run: 40 to change, 2 unchanged/)
-    assert.match(dry.stderr, /needs 4 transactions/)
-    // An interruption after the first batch.
-    const value = { key: 'pods/', prefix: true, revision }
-    const { changes } = await apply(client, { case: 'revert', value: { ...value, batched: true } })
-    const stale = await ctl(...command, ...dry.stdout.trim().split(' ').slice(-2))
-    assert.match(stale.stderr, /changed since the preview, and nothing was written/)
-    await assert.rejects(apply(client, { case: 'revert', value }), /too large for one/)
-    const resumed = await ctl(...command)
-    assert.match(resumed.stderr, /in 2 transactions. If this is interrupted, run the same command again/)
-    assert.match(resumed.stdout, new RegExp(`^${40 - changes.length} changed, ${2 + changes.length} unchanged`, 'm'))
-    assert.deepEqual(await read('pods/'), wanted)
-    await client.kv.delete('pods/', { prefix: true })
-  })
+  await t.test(
+    'keelsonctl: a revert that exceeds one request runs in batches, and resumes',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      const pods = Object.fromEntries(
+        Array.from({ length: 40 }, (_, i) => [`pods/${i + 10}`, String(i).repeat(50_000)]),
+      )
+      for (const [key, value] of Object.entries(pods)) await client.kv.put(key, value)
+      const revision = await write({ 'pods/11-kept': 'v', 'pods/48-kept': 'v' })
+      const wanted = await read('pods/')
+      for (const key of Object.keys(pods)) await client.kv.delete(key)
+      const command = ['revert', 'pods/', `--to-revision=${revision}`]
+      const dry = await ctl(...command, '--dry-run')
+      assert.match(dry.stdout, /Dry run: 40 to change, 2 unchanged/)
+      assert.match(dry.stderr, /needs 4 transactions/)
+      // An interruption after the first batch.
+      const value = { key: 'pods/', prefix: true, revision }
+      const { changes } = await apply(client, { case: 'revert', value: { ...value, batched: true } })
+      const stale = await ctl(...command, ...dry.stdout.trim().split(' ').slice(-2))
+      assert.match(stale.stderr, /changed since the preview, and nothing was written/)
+      await assert.rejects(apply(client, { case: 'revert', value }), /too large for one/)
+      const resumed = await ctl(...command)
+      assert.match(resumed.stderr, /in 2 transactions. If this is interrupted, run the same command again/)
+      assert.match(resumed.stdout, new RegExp(`^${40 - changes.length} changed, ${2 + changes.length} unchanged`, 'm'))
+      assert.deepEqual(await read('pods/'), wanted)
+      await client.kv.delete('pods/', { prefix: true })
+    },
+  )
 
   await t.test('a revert names a value that no transaction can hold, and restores the other keys', async () => {
     // A transaction has the key twice.

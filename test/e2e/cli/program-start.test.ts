@@ -117,7 +117,10 @@ for (const [nodeArgs, file] of [
   }, async () => {
     const { path, line } = await traceKeelsonctl(...nodeArgs)
     assert.ok(path.endsWith(file), path)
-    assert.match(readFileSync(path, 'utf8').split('\n')[line - 1] ?? '', /^ +await write\d*\(streams\d*\.stdout, \[\w+\.text\]\);?$/)
+    assert.match(
+      readFileSync(path, 'utf8').split('\n')[line - 1] ?? '',
+      /^ +await write\d*\(streams\d*\.stdout, \[\w+\.text\]\);?$/,
+    )
   })
 }
 

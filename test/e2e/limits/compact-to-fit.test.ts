@@ -64,35 +64,41 @@ test('a member compacts its history, so that clients write more than the quota',
   assert.notEqual(countFitCompactions(cluster), 0)
 })
 
-test('clients write many times the quota through leader changes, and a connected archiver has no gap', full, async (t) => {
-  await using cluster = await startCluster({ args: flags(2 * MiB) })
-  const archive = await openArchive(testDirectory(t))
-  let lostConnections = 0
-  const write = (line: string): void => {
-    t.diagnostic(line)
-    if (line.includes('cannot follow the cluster')) lostConnections++
-  }
-  const logger = createLoggerTo({ write, close: () => undefined }, { level: 'warn', format: 'json' })
-  await using running = startArchiver(archive, cluster.endpoints, { logger })
-  await running.catchUp()
-  await cluster.member(0).client.put('watched', 'now')
-  await running.catchUp()
-  const writing = writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB })
-  assert.ok((await moveLeaderDuring(cluster, writing, 10)) > 1)
-  await assertKeptWhatFits(cluster, 2 * MiB)
-  await running.catchUp()
-  // The events in flight are lost with a connection, and can be more than this quota's whole history.
-  const { gaps, baseSnapshots } = running.archiver.totals
-  assert.ok(gaps <= lostConnections, `${gaps} gaps after ${lostConnections} lost connections`)
-  assert.equal(baseSnapshots, gaps + 1)
-  await using client = new Client({ endpoints: cluster.endpoints })
-  assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(client))
-  const counted = await Promise.all(cluster.running.map((each) => readMetric(each, 'compactions_total{limit="quota"}')))
-  assert.equal(
-    counted.reduce((sum = 0, count = 0) => sum + count),
-    countFitCompactions(cluster),
-  )
-})
+test(
+  'clients write many times the quota through leader changes, and a connected archiver has no gap',
+  full,
+  async (t) => {
+    await using cluster = await startCluster({ args: flags(2 * MiB) })
+    const archive = await openArchive(testDirectory(t))
+    let lostConnections = 0
+    const write = (line: string): void => {
+      t.diagnostic(line)
+      if (line.includes('cannot follow the cluster')) lostConnections++
+    }
+    const logger = createLoggerTo({ write, close: () => undefined }, { level: 'warn', format: 'json' })
+    await using running = startArchiver(archive, cluster.endpoints, { logger })
+    await running.catchUp()
+    await cluster.member(0).client.put('watched', 'now')
+    await running.catchUp()
+    const writing = writeQuota(cluster, 2 * MiB, { valueBytes: 64 * KiB })
+    assert.ok((await moveLeaderDuring(cluster, writing, 10)) > 1)
+    await assertKeptWhatFits(cluster, 2 * MiB)
+    await running.catchUp()
+    // The events in flight are lost with a connection, and can be more than this quota's whole history.
+    const { gaps, baseSnapshots } = running.archiver.totals
+    assert.ok(gaps <= lostConnections, `${gaps} gaps after ${lostConnections} lost connections`)
+    assert.equal(baseSnapshots, gaps + 1)
+    await using client = new Client({ endpoints: cluster.endpoints })
+    assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(client))
+    const counted = await Promise.all(
+      cluster.running.map((each) => readMetric(each, 'compactions_total{limit="quota"}')),
+    )
+    assert.equal(
+      counted.reduce((sum = 0, count = 0) => sum + count),
+      countFitCompactions(cluster),
+    )
+  },
+)
 
 test('current values that fill the quota raise NOSPACE, and all history stays', full, async () => {
   await using cluster = await startCluster({ members: 1, args: flags(MiB) })

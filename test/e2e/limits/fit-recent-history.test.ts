@@ -37,23 +37,27 @@ async function enableAuth(client: TestClient): Promise<{ metadata: { token: stri
   return { metadata: { token } }
 }
 
-test('recent revisions stay until a permitted request needs their memory, and then only the oldest go', full, async () => {
-  await using cluster = await startCluster({ members: 1, args })
-  const { client } = cluster.member(0)
-  const rounds = await fillReserve(client)
-  // Each of these waits for a survey of the history.
-  await assert.rejects(listTwice(client, { revision: rounds[0] }), /history holds/)
-  await assert.rejects(listTwice(client, { revision: rounds[5], limit: 40_000 }), /history holds/)
-  const root = await enableAuth(client)
-  await assert.rejects(client.call(methods.deleteRange, loadRange), /user name is empty/)
-  await assert.rejects(listTwice(client, {}), /user name is empty/)
-  assert.equal(countFitCompactions(cluster), 0)
+test(
+  'recent revisions stay until a permitted request needs their memory, and then only the oldest go',
+  full,
+  async () => {
+    await using cluster = await startCluster({ members: 1, args })
+    const { client } = cluster.member(0)
+    const rounds = await fillReserve(client)
+    // Each of these waits for a survey of the history.
+    await assert.rejects(listTwice(client, { revision: rounds[0] }), /history holds/)
+    await assert.rejects(listTwice(client, { revision: rounds[5], limit: 40_000 }), /history holds/)
+    const root = await enableAuth(client)
+    await assert.rejects(client.call(methods.deleteRange, loadRange), /user name is empty/)
+    await assert.rejects(listTwice(client, {}), /user name is empty/)
+    assert.equal(countFitCompactions(cluster), 0)
 
-  const most = { ...loadRange, rangeEnd: '/load/00003' }
-  assert.equal((await client.call(methods.deleteRange, most, root)).deleted, 30_000)
-  assert.notEqual(countFitCompactions(cluster), 0)
-  assert.equal((await client.call(methods.range, { key: firstKey, revision: rounds[2] }, root)).count, 1)
-})
+    const most = { ...loadRange, rangeEnd: '/load/00003' }
+    assert.equal((await client.call(methods.deleteRange, most, root)).deleted, 30_000)
+    assert.notEqual(countFitCompactions(cluster), 0)
+    assert.equal((await client.call(methods.range, { key: firstKey, revision: rounds[2] }, root)).count, 1)
+  },
+)
 
 test('a follower gets the memory for a list and for a delete, beside a writer', full, async () => {
   await using cluster = await startCluster({ args })

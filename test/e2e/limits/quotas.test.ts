@@ -76,20 +76,24 @@ test('three members enforce quotas alike', async (t) => {
     }
   })
 
-  await t.test('errors show a non-ASCII prefix as text, and keelsonctl manages a binary prefix', {
-    skip: fullFormOnly,
-  }, async () => {
-    await client.quotas.set('/東京é/', { bytes: 1 })
-    await assert.rejects(client.kv.put('/東京é/1', ''), { ...exceeded, message: /prefix "\/東京é\/" is limited/ })
-    await client.quotas.remove('/東京é/')
+  await t.test(
+    'errors show a non-ASCII prefix as text, and keelsonctl manages a binary prefix',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await client.quotas.set('/東京é/', { bytes: 1 })
+      await assert.rejects(client.kv.put('/東京é/1', ''), { ...exceeded, message: /prefix "\/東京é\/" is limited/ })
+      await client.quotas.remove('/東京é/')
 
-    const key = Buffer.from([0x2f, 0xff, 0, 0x31])
-    assert.equal((await ctl('quota', 'set', '--escaped', '/\\xff\\x00', '--bytes', '1')).status, 0)
-    await assert.rejects(client.kv.put(key, ''), { ...exceeded, message: /prefix "\/\\xff\\x00" is limited/ })
-    assert.match((await ctl('quota', 'remove', '--escaped', '/\\xf')).stderr, /invalid escape in the prefix/)
-    assert.equal((await ctl('quota', 'remove', '--escaped', '/\\xff\\x00')).status, 0)
-    await client.kv.put(key, '')
-  })
+      const key = Buffer.from([0x2f, 0xff, 0, 0x31])
+      assert.equal((await ctl('quota', 'set', '--escaped', '/\\xff\\x00', '--bytes', '1')).status, 0)
+      await assert.rejects(client.kv.put(key, ''), { ...exceeded, message: /prefix "\/\\xff\\x00" is limited/ })
+      assert.match((await ctl('quota', 'remove', '--escaped', '/\\xf')).stderr, /invalid escape in the prefix/)
+      assert.equal((await ctl('quota', 'remove', '--escaped', '/\\xff\\x00')).status, 0)
+      await client.kv.put(key, '')
+    },
+  )
 
   await t.test('a rejected write changes nothing, and spares other tenants, deletes and smaller puts', async () => {
     const { revision } = (await client.kv.get('/a/1')).header
@@ -141,20 +145,24 @@ test('three members enforce quotas alike', async (t) => {
     assert.doesNotMatch(await scrape(first.endpoint), /\/slow\//)
   })
 
-  await t.test('a quota on many keys reaches a member that catches up from a snapshot', {
-    skip: fullFormOnly,
-  }, async () => {
-    await second.kill()
-    for (let batch = 0; batch < 260; batch++) {
-      const key = (i: number): string => `/many/${String(128 * batch + i).padStart(5, '0')}`
-      await client.kv.txn({ success: Array.from({ length: 128 }, (_, i) => op.put(key(i), 'v')) })
-    }
-    await client.quotas.set('/many/', { keys: 1 })
-    for (let i = 0; i < 50; i++) await client.kv.put('/b/1', '')
-    await second.start()
-    await assertUsageEverywhere(cluster, { '/a/': [1, 4], '/leased/': [1, 10], '/many/': [33_280, 33_280 * 12] })
-    await second.running.waitForLine(({ msg }) => msg === 'applied database snapshot')
-  })
+  await t.test(
+    'a quota on many keys reaches a member that catches up from a snapshot',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await second.kill()
+      for (let batch = 0; batch < 260; batch++) {
+        const key = (i: number): string => `/many/${String(128 * batch + i).padStart(5, '0')}`
+        await client.kv.txn({ success: Array.from({ length: 128 }, (_, i) => op.put(key(i), 'v')) })
+      }
+      await client.quotas.set('/many/', { keys: 1 })
+      for (let i = 0; i < 50; i++) await client.kv.put('/b/1', '')
+      await second.start()
+      await assertUsageEverywhere(cluster, { '/a/': [1, 4], '/leased/': [1, 10], '/many/': [33_280, 33_280 * 12] })
+      await second.running.waitForLine(({ msg }) => msg === 'applied database snapshot')
+    },
+  )
 
   await t.test('a downgrade needs the quotas removed, and then blocks new ones', async () => {
     assert.match(

@@ -112,7 +112,7 @@ test('the log and doctor name the limit that raised the alarm, also at another m
   assert.match(stdout, new RegExp(`${raiser.name} NOSPACE: the storage quota \\(--quota-backend-bytes\\) was used up`))
 })
 
-test('disk space is reclaimed automatically after a compaction', full, async () => {
+test('disk space is reclaimed automatically after a compaction', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)
@@ -129,7 +129,7 @@ test('disk space is reclaimed automatically after a compaction', full, async () 
   assert.ok(left > 4 * 2 ** 20, 'what is there is counted')
 })
 
-test('a defragmentation blocks no requests and reports the space it freed', full, async () => {
+test('a defragmentation blocks no requests and reports the space it freed', { skip: fullFormOnly }, async () => {
   await using data = await temporaryDirectory()
   await using server = await KeelsonProcess.start({ dataDir: data.path })
   using client = new TestClient(server.endpoint)

@@ -25,7 +25,8 @@ const vitest = 'vitest@4.1.12'
 
 test('the package contains the entry points of package.json, and the console', async () => {
   const manifest = JSON.parse(await readFile(join(projectRoot, 'package.json'), 'utf8'))
-  const entryPoints = JSON.stringify([manifest.bin, manifest.exports]).match(/dist\/[^"]+/g) ?? assert.fail('none found')
+  const entryPoints =
+    JSON.stringify([manifest.bin, manifest.exports]).match(/dist\/[^"]+/g) ?? assert.fail('none found')
   const args = ['pack', '--dry-run', '--ignore-scripts', '--json']
   const [tarball] = Object.values<{ files: { path: string }[] }>(
     JSON.parse(await commandOutput('npm', args, { cwd: projectRoot })),

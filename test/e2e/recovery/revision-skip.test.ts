@@ -164,38 +164,42 @@ test('a plain restore skips revisions', async (t) => {
   await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', file)
   const seen = (await atOld.put('key', 'lost')).header.revision
 
-  await t.test('equally on all members, and a member with another skip never votes', {
-    skip: fullFormOnly,
-  }, async () => {
-    await using cluster = await TestCluster.create({})
-    const a = cluster.member(0)
-    const b = cluster.member(1)
-    const odd = cluster.member(2)
-    const restore = (member: ClusterMember, ...flags: string[]) =>
-      ctl('snapshot', 'restore', file, ...restoreFlags(cluster, member), ...flags)
-    const [output] = await Promise.all([
-      restore(a),
-      restore(b),
-      restore(odd, `--bump-revision=${billion - 1}`, '--mark-compacted'),
-    ])
-    assert.match(output, /revision 1000000002,.*an earlier recovery.*Restart the clients.*gRPC resolver/s)
-    const isRejection = ({ msg }: { msg: string }): boolean => msg.includes('skipped another number')
-    const starting = a.start()
-    const refused = odd.spawn()
-    await Promise.all([a.running.waitForLine(isRejection), refused.waitForLine(isRejection)])
-    const sinceMs = Date.now()
-    await Promise.all([starting, b.start()])
-    assertRecoveredAt(await readRevision(b), { from: 2, sinceMs })
-    assert.equal((await odd.ended()).code, 3)
-    await assertLostRevisionIsCompacted(a, 'key', seen)
+  await t.test(
+    'equally on all members, and a member with another skip never votes',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await using cluster = await TestCluster.create({})
+      const a = cluster.member(0)
+      const b = cluster.member(1)
+      const odd = cluster.member(2)
+      const restore = (member: ClusterMember, ...flags: string[]) =>
+        ctl('snapshot', 'restore', file, ...restoreFlags(cluster, member), ...flags)
+      const [output] = await Promise.all([
+        restore(a),
+        restore(b),
+        restore(odd, `--bump-revision=${billion - 1}`, '--mark-compacted'),
+      ])
+      assert.match(output, /revision 1000000002,.*an earlier recovery.*Restart the clients.*gRPC resolver/s)
+      const isRejection = ({ msg }: { msg: string }): boolean => msg.includes('skipped another number')
+      const starting = a.start()
+      const refused = odd.spawn()
+      await Promise.all([a.running.waitForLine(isRejection), refused.waitForLine(isRejection)])
+      const sinceMs = Date.now()
+      await Promise.all([starting, b.start()])
+      assertRecoveredAt(await readRevision(b), { from: 2, sinceMs })
+      assert.equal((await odd.ended()).code, 3)
+      await assertLostRevisionIsCompacted(a, 'key', seen)
 
-    odd.spawn()
-    assert.equal((await odd.ended()).code, 3, 'also once the others have written')
-    await rm(odd.dataDir, { recursive: true })
-    await restore(odd, `--bump-revision=${billion}`, '--mark-compacted')
-    await odd.start()
-    await cluster.assertConsistent()
-  })
+      odd.spawn()
+      assert.equal((await odd.ended()).code, 3, 'also once the others have written')
+      await rm(odd.dataDir, { recursive: true })
+      await restore(odd, `--bump-revision=${billion}`, '--mark-compacted')
+      await odd.start()
+      await cluster.assertConsistent()
+    },
+  )
 
   await t.test('past those of an earlier restore, once, and only without --bump-revision', async () => {
     await using cluster = await TestCluster.create({ members: 1 })
@@ -236,42 +240,50 @@ test('a plain restore skips revisions', async (t) => {
     assert.deepEqual(revisions, [2, 9])
   })
 
-  await t.test('and a store that has never held a key still gets its initial password', {
-    skip: fullFormOnly,
-  }, async () => {
-    const dataDir = join(directory, 'unwritten')
-    const password = join(directory, 'password')
-    await writeFile(password, 'secret')
-    await ctl('snapshot', 'restore', empty, `--data-dir=${dataDir}`)
-    const args = ['--bcrypt-cost=4', `--initial-root-password-file=${password}`]
-    await using restored = await KeelsonProcess.start({ dataDir, args })
-    await using anonymous = connect(restored)
-    await assert.rejects(anonymous.get('key'), /user name is empty/)
-  })
+  await t.test(
+    'and a store that has never held a key still gets its initial password',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      const dataDir = join(directory, 'unwritten')
+      const password = join(directory, 'password')
+      await writeFile(password, 'secret')
+      await ctl('snapshot', 'restore', empty, `--data-dir=${dataDir}`)
+      const args = ['--bcrypt-cost=4', `--initial-root-password-file=${password}`]
+      await using restored = await KeelsonProcess.start({ dataDir, args })
+      await using anonymous = connect(restored)
+      await assert.rejects(anonymous.get('key'), /user name is empty/)
+    },
+  )
 
-  await t.test('except for the target of a feed, and not in a later point of an archive', {
-    skip: fullFormOnly,
-  }, async () => {
-    await using target = await TestCluster.create({ members: 1 })
-    const member = target.member(0)
-    const forFeed = join(directory, 'feed.db')
-    const location = join(directory, 'archive')
-    await replicaCalls(atOld).feed([member.clientUrl])
-    await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', forFeed)
-    await using archiver = startArchiver(await openArchive(location), [old.endpoint])
-    await archiver.catchUp()
-    const output = await ctl('snapshot', 'restore', forFeed, ...restoreFlags(target, member))
-    assert.match(output, /revision 3,.*target of a feed/s)
-    await member.start()
-    await atOld.put('key', 'fed')
-    await eventually(
-      'the target has the write',
-      async () => String(await member.client.get('key')) === 'fed' || undefined,
-    )
+  await t.test(
+    'except for the target of a feed, and not in a later point of an archive',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await using target = await TestCluster.create({ members: 1 })
+      const member = target.member(0)
+      const forFeed = join(directory, 'feed.db')
+      const location = join(directory, 'archive')
+      await replicaCalls(atOld).feed([member.clientUrl])
+      await ctl(`--endpoints=${old.endpoint}`, 'snapshot', 'save', forFeed)
+      await using archiver = startArchiver(await openArchive(location), [old.endpoint])
+      await archiver.catchUp()
+      const output = await ctl('snapshot', 'restore', forFeed, ...restoreFlags(target, member))
+      assert.match(output, /revision 3,.*target of a feed/s)
+      await member.start()
+      await atOld.put('key', 'fed')
+      await eventually(
+        'the target has the write',
+        async () => String(await member.client.get('key')) === 'fed' || undefined,
+      )
 
-    await archiver.catchUp()
-    const point = join(directory, 'point.db')
-    await ctl('archive', 'restore', `file:${location}`, point)
-    assert.equal(parseRevision(await ctl('snapshot', 'restore', point, `--data-dir=${point}.data`)), 4 + billion)
-  })
+      await archiver.catchUp()
+      const point = join(directory, 'point.db')
+      await ctl('archive', 'restore', `file:${location}`, point)
+      assert.equal(parseRevision(await ctl('snapshot', 'restore', point, `--data-dir=${point}.data`)), 4 + billion)
+    },
+  )
 })

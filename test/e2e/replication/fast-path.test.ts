@@ -170,16 +170,20 @@ test('the fast path', async (t) => {
     },
   )
 
-  await t.test('is disabled member by member, and every write has taken effect exactly once', {
-    skip: fullFormOnly,
-  }, async () => {
-    for (const member of [a, b, c]) {
-      await restart(member, false)
-      await writeEverywhere()
-      assert.equal((await member.status()).fastPath, undefined)
-    }
-    await cluster.assertConsistent()
-    const version = (await a.client.call(methods.range, { key })).kvs[0]?.version ?? 0
-    assert.ok(writes.acknowledged <= version && version <= writes.sent, JSON.stringify({ ...writes, version }))
-  })
+  await t.test(
+    'is disabled member by member, and every write has taken effect exactly once',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      for (const member of [a, b, c]) {
+        await restart(member, false)
+        await writeEverywhere()
+        assert.equal((await member.status()).fastPath, undefined)
+      }
+      await cluster.assertConsistent()
+      const version = (await a.client.call(methods.range, { key })).kvs[0]?.version ?? 0
+      assert.ok(writes.acknowledged <= version && version <= writes.sent, JSON.stringify({ ...writes, version }))
+    },
+  )
 })

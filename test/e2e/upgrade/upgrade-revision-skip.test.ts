@@ -50,34 +50,42 @@ test('the previous release and the floor of revisions', { skip }, async (t) => {
     assert.equal(String(await survivor.client.get('key')), 'old')
   })
 
-  await t.test("it applies the skip of a restored cluster's log, after a kill and as a late member", {
-    skip: fullFormOnly,
-  }, async () => {
-    await using cluster = await TestCluster.create({})
-    const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
-    await restoreAll(cluster)
-    const sinceMs = Date.now()
-    await Promise.all([first.start(), second.start()])
-    const revision = await readRevision(first)
-    assertRecoveredAt(revision, { from: 3, sinceMs })
-    await second.kill()
-    for (const member of [second, late]) member.program = release
-    await Promise.all([second.start(), late.start()])
-    assert.equal((await late.client.put('key', 'later')).header?.revision, revision + 1)
-    await cluster.assertConsistent()
-  })
+  await t.test(
+    "it applies the skip of a restored cluster's log, after a kill and as a late member",
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await using cluster = await TestCluster.create({})
+      const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
+      await restoreAll(cluster)
+      const sinceMs = Date.now()
+      await Promise.all([first.start(), second.start()])
+      const revision = await readRevision(first)
+      assertRecoveredAt(revision, { from: 3, sinceMs })
+      await second.kill()
+      for (const member of [second, late]) member.program = release
+      await Promise.all([second.start(), late.start()])
+      assert.equal((await late.client.put('key', 'later')).header?.revision, revision + 1)
+      await cluster.assertConsistent()
+    },
+  )
 
-  await t.test('a restored cluster that it has served does not skip at an upgrade, or for a late member', {
-    skip: fullFormOnly,
-  }, async () => {
-    await using cluster = await TestCluster.create({})
-    const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
-    await restoreAll(cluster)
-    for (const member of [first, second]) member.program = release
-    await Promise.all([first.start(), second.start()])
-    await Promise.all([first.kill(), second.kill()])
-    first.program = undefined
-    await Promise.all([first.start(), late.start()])
-    assert.equal(await readRevision(late), 3 + billion)
-  })
+  await t.test(
+    'a restored cluster that it has served does not skip at an upgrade, or for a late member',
+    {
+      skip: fullFormOnly,
+    },
+    async () => {
+      await using cluster = await TestCluster.create({})
+      const [first = assert.fail(), second = assert.fail(), late = assert.fail()] = cluster.members
+      await restoreAll(cluster)
+      for (const member of [first, second]) member.program = release
+      await Promise.all([first.start(), second.start()])
+      await Promise.all([first.kill(), second.kill()])
+      first.program = undefined
+      await Promise.all([first.start(), late.start()])
+      assert.equal(await readRevision(late), 3 + billion)
+    },
+  )
 })

@@ -152,32 +152,28 @@ for (const route of ['http', 'socks5'] as const) {
 }
 
 for (const route of ['kubectl', 'http'] as const) {
-  test(
-    `an expired OIDC token is refreshed in the kubeconfig (${route})`,
-    variant,
-    async (t) => {
-      const { api, home, server, kubeconfig, configure, output } = await setUp(t, route)
-      const jwt = (exp: number): string => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`
-      const fresh = jwt(Math.floor(Date.now() / 1000) + 3600)
-      api.admits = ({ headers }) => headers.authorization === `Bearer ${fresh}`
-      api.intercept = ({ url = '' }, response) => {
-        if (!url.startsWith('/issuer')) return false
-        const body = {
-          token_endpoint: `${server}/issuer/token`,
-          access_token: 'a',
-          id_token: fresh,
-          refresh_token: 'next',
-        }
-        response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body))
-        return true
+  test(`an expired OIDC token is refreshed in the kubeconfig (${route})`, variant, async (t) => {
+    const { api, home, server, kubeconfig, configure, output } = await setUp(t, route)
+    const jwt = (exp: number): string => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`
+    const fresh = jwt(Math.floor(Date.now() / 1000) + 3600)
+    api.admits = ({ headers }) => headers.authorization === `Bearer ${fresh}`
+    api.intercept = ({ url = '' }, response) => {
+      if (!url.startsWith('/issuer')) return false
+      const body = {
+        token_endpoint: `${server}/issuer/token`,
+        access_token: 'a',
+        id_token: fresh,
+        refresh_token: 'next',
       }
-      const issuer = { 'idp-issuer-url': `${server}/issuer`, 'idp-certificate-authority': join(home, 'ca.crt') }
-      const config = { ...issuer, 'client-id': 'kubectl', 'id-token': jwt(1), 'refresh-token': 'first' }
-      configure({ 'auth-provider': { name: 'oidc', config } })
-      assert.equal(await output('put', 'a', 'b'), 'OK\n')
-      assert.match(readFileSync(kubeconfig, 'utf8'), /refresh-token: next/)
-    },
-  )
+      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body))
+      return true
+    }
+    const issuer = { 'idp-issuer-url': `${server}/issuer`, 'idp-certificate-authority': join(home, 'ca.crt') }
+    const config = { ...issuer, 'client-id': 'kubectl', 'id-token': jwt(1), 'refresh-token': 'first' }
+    configure({ 'auth-provider': { name: 'oidc', config } })
+    assert.equal(await output('put', 'a', 'b'), 'OK\n')
+    assert.match(readFileSync(kubeconfig, 'utf8'), /refresh-token: next/)
+  })
 }
 
 for (const route of ['kubectl', 'socks5', 'no kubectl'] as const) {
@@ -257,29 +253,25 @@ test('a TMPDIR that is too long for a socket, or missing, is not used', variant,
 const volume = JSON.stringify({ freeBytes: 1, kept: [{ name: 'kept-1.1', bytes: 1 }] })
 
 for (const route of ['kubectl', 'http'] as const) {
-  test(
-    `kubectl exec shares the login, and stays on the cluster (${route})`,
-    variant,
-    async (t) => {
-      const { api, tmp, configure, logInWith, countLogins, run } = await setUp(t, route)
-      const other = await FakeApiServer.start(t, 0)
-      logInWith(':')
-      api.execOutput = volume
-      const statuses: Promise<number>[] = []
-      api.intercept = ({ url = '' }) => {
-        configure(undefined, { server: `https://127.0.0.1:${other.port}` })
-        if (!url.endsWith('/pods/keelson-0')) return false
-        const [relay = ''] =
-          /http:[^"]+/.exec(readFileSync(join(tmp, readdirSync(tmp).join(), 'kubeconfig'), 'utf8')) ?? []
-        statuses.push(fetch(new URL(url, relay)).then(({ status }) => status))
-        return false
-      }
-      const { stdout, stderr } = await run('backups')
-      assert.equal(stdout.match(/^kept-1.1 /gm)?.length, 3, stderr)
-      assert.deepEqual([countLogins(), other.requests.length], [1, 0])
-      assert.deepEqual(await Promise.all(statuses), [404], 'the relay requires its key')
-    },
-  )
+  test(`kubectl exec shares the login, and stays on the cluster (${route})`, variant, async (t) => {
+    const { api, tmp, configure, logInWith, countLogins, run } = await setUp(t, route)
+    const other = await FakeApiServer.start(t, 0)
+    logInWith(':')
+    api.execOutput = volume
+    const statuses: Promise<number>[] = []
+    api.intercept = ({ url = '' }) => {
+      configure(undefined, { server: `https://127.0.0.1:${other.port}` })
+      if (!url.endsWith('/pods/keelson-0')) return false
+      const [relay = ''] =
+        /http:[^"]+/.exec(readFileSync(join(tmp, readdirSync(tmp).join(), 'kubeconfig'), 'utf8')) ?? []
+      statuses.push(fetch(new URL(url, relay)).then(({ status }) => status))
+      return false
+    }
+    const { stdout, stderr } = await run('backups')
+    assert.equal(stdout.match(/^kept-1.1 /gm)?.length, 3, stderr)
+    assert.deepEqual([countLogins(), other.requests.length], [1, 0])
+    assert.deepEqual(await Promise.all(statuses), [404], 'the relay requires its key')
+  })
 }
 
 test('backups takes its kubeconfig from a pipe', variant, async (t) => {

@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto'
 import { keyToBytes } from '../../../base/bytes.ts'
-import { isLockKey } from '../../../rules/lock-key.ts'
 import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
 import { Code } from '../../../rules/errors.ts'
+import { isLockKey } from '../../../rules/lock-key.ts'
 import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
 import { emptyValue, type KeyValue } from '../../../state/mvcc/types/key-value.ts'
 import { type Failure, failure } from '../calls/service.ts'

@@ -10,7 +10,6 @@
  *    the member forecasts that its writes could compact the revision.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { isLockKey } from '../../../rules/lock-key.ts'
 import { KvService } from '../../../generated/etcdserverpb/kv.ts'
 import {
   ChangeAction,
@@ -24,6 +23,7 @@ import { errorCode } from '../../../platform/io/files.ts'
 import { realFiles } from '../../../platform/io/real-files.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import { hasReason } from '../../../rules/errors.ts'
+import { isLockKey } from '../../../rules/lock-key.ts'
 import { describeRevertHazard } from '../../../rules/revert-hazard.ts'
 import { createBulkWriter } from '../shared/bulk-writer.ts'
 import { callExplorer, parseKeyArgument } from '../shared/explorer.ts'
