@@ -28,7 +28,6 @@ const fullFormSteps = new Set([
   'root revokes permissions and disables authentication',
   'the page reconnects to a restarted member, and offers no edits if its console is read-only',
   'the fast path is shown as closed if only one member enables it',
-  'regions are shown with their region leaders, and a stopped region as unreachable',
 ])
 
 test("the page's files total under 200 KiB compressed", () => {

@@ -4,15 +4,12 @@ import { test } from 'node:test'
 import { Client } from '../../src/client/index.ts'
 import { chromiumPath, Tab } from '../support/browser.ts'
 import { EtcdProcess, etcdMissing, etcdUrls } from '../support/etcd-process.ts'
-import { fullFormOnly } from '../support/full-form.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 
 const skip = chromiumPath === undefined ? 'no chromium on the PATH' : (etcdMissing() ?? false)
 
-test("the console shows a replica's phase, lag and source clients, and compares hashes", {
-  skip: fullFormOnly || skip,
-}, async () => {
+test("the console shows a replica's phase, lag and source clients, and compares hashes", { skip }, async () => {
   await using data = await temporaryDirectory()
   await using source = await EtcdProcess.start(data.path, [...(await etcdUrls()), '--initial-cluster-token=source'])
   await using client = new Client({ endpoints: source.endpoint, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })

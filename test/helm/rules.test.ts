@@ -71,9 +71,7 @@ test("the rules ignore the relabelings' labels of a pod or a node, and keep thos
   assert.deepEqual([...new Set(lists)], ['nodename, machine, row, role, node_name'])
 })
 
-test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', {
-  skip: fullFormOnly || skip,
-}, async () => {
+test('runbookBaseUrl makes every runbook URL absolute, and may be missing from reused values', { skip }, async () => {
   const urls = async (base: string) => {
     const rendered = await render(`metrics.prometheusRule.runbookBaseUrl=${base}`)
     return rendered.flatMap(({ annotations }) => annotations?.['runbook_url'] ?? [])

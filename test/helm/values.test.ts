@@ -74,9 +74,7 @@ test('every pod gets tolerations, a node selector and a priority class', { skip:
   }
 })
 
-test('the global storage class applies to each volume without a class of its own', {
-  skip: fullFormOnly || skip,
-}, async () => {
+test('the global storage class applies to each volume without a class of its own', { skip }, async () => {
   const rows = [
     ['global.defaultStorageClass=a', ['a', 'a', 'a']],
     ['global.defaultStorageClass=a,global.storageClass=b,persistence.storageClass=c', ['b', 'b', 'c']],
@@ -251,7 +249,7 @@ test('a request above its limit is rejected, whichever of them is the default', 
   await render('default', 'resources.requests.memory=2048Mi,resources.limits.cpu=0.25')
 })
 
-test('the controller and the archiver have pod annotations of their own', { skip: fullFormOnly || skip }, async () => {
+test('the controller and the archiver have pod annotations of their own', { skip }, async () => {
   const settings = 'controller.podAnnotations.of=controller,backup.archive.podAnnotations.of=archive'
   const manifests = await render('archive', settings)
   for (const component of ['controller', 'archive']) {

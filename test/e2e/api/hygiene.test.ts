@@ -143,7 +143,7 @@ test('profiles are served only with the flag, at any log level, and never on the
   assert.equal(await statusOf(['--enable-pprof'], true), 404)
 })
 
-test('--socket-reuse-port lets two servers listen on one port', { skip: fullFormOnly }, async () => {
+test('--socket-reuse-port lets two servers listen on one port', async () => {
   await using data = await temporaryDirectory()
   const [port] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`

@@ -8,7 +8,6 @@ import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -33,7 +32,6 @@ async function withFreePorts(...texts: string[]): Promise<string[]> {
 }
 
 test('the commands of the tutorial succeed and print the output that it shows', {
-  skip: fullFormOnly,
   timeout: 240_000,
 }, async (t) => {
   const [page = '', cluster = '', start = ''] = await withFreePorts(

@@ -16,7 +16,7 @@ const value = Buffer.alloc(1_000_000, 'v')
 
 for (const host of ['native', 'grpc-js']) {
   test(`with the ${host} host, a write is rejected only if its values would be in memory at once`, {
-    skip: fullFormOnly,
+    skip: host !== 'native' && fullFormOnly,
   }, async () => {
     await using data = await temporaryDirectory()
     await using server = await KeelsonProcess.start({

@@ -15,9 +15,7 @@ import { startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly } from '../../support/full-form.ts'
 
-test('exit codes: 3 for a member of another cluster, 4 for a removed member, 5 for a mismatched member list', {
-  skip: fullFormOnly,
-}, async () => {
+test('exit codes: 3 for a member of another cluster, 4 for a removed member, 5 for a mismatched member list', async () => {
   await using cluster = await startCluster()
   const leader = await cluster.leader()
   const [follower] = await cluster.followers()

@@ -201,7 +201,7 @@ test('an invalid flag gets an explanation and a suggestion', async () => {
   )
 })
 
-test('a startup defragmentation that would free too little is skipped and logged', { skip: fullFormOnly }, async () => {
+test('a startup defragmentation that would free too little is skipped and logged', async () => {
   await using data = await temporaryDirectory()
   const server = KeelsonProcess.spawn({ dataDir: data.path, args: ['--bootstrap-defrag-threshold-megabytes=100'] })
   await using _ = server

@@ -7,7 +7,6 @@ import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { snapshotFileChunks } from '../../../src/operations/backup/snapshot-store.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { limitsAt, waitForLimits } from '../../support/quota-limits.ts'
 import { replicaCalls, startReplica } from '../../support/replica.ts'
@@ -21,7 +20,7 @@ const fast = ['--unsafe-no-fsync', '--bcrypt-cost=4']
 const save = (client: Client, path: string) =>
   pipeline(snapshotFileChunks(client.maintenance.snapshot()), createWriteStream(path))
 
-test('quotas pass from a source to its replica, and on to the target of a feed', { skip: fullFormOnly }, async (t) => {
+test('quotas pass from a source to its replica, and on to the target of a feed', async (t) => {
   const directory = testDirectory(t)
   await using source = await KeelsonProcess.start({ dataDir: join(directory, 'source'), args: fast })
   await enableTestAuth(source.endpoint)

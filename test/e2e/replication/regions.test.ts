@@ -132,9 +132,7 @@ test('a member joins a region and replaces its initial member', { skip: fullForm
   assert.equal(await get(east, 'count'), '79')
 })
 
-test('a region is added and promoted, and its vote counts once the leading region is removed', {
-  skip: fullFormOnly,
-}, async () => {
+test('a region is added and promoted, and its vote counts once the leading region is removed', async () => {
   const north = await cluster.newMember()
   const members = [{ name: north.name, peerUrls: [north.peerUrl] }]
   await assert.rejects(east.client.call(regionAdd, { name: 'west', members }), /the region west already exists/)

@@ -75,7 +75,7 @@ test('a shared secret proves a joiner', { skip: fullFormOnly }, async (t) => {
   await waitForPromotion((await cluster.newMember([`--join=${cluster.member(0).peerUrl}`])).spawn())
 })
 
-test('a peer certificate proves a joiner', { skip: fullFormOnly }, async (t) => {
+test('a peer certificate proves a joiner', async (t) => {
   const directory = testDirectory(t)
   const issuer = new TestCa('peers')
   const ca = await replaceFile(join(directory, 'ca.pem'), issuer.cert)

@@ -226,7 +226,7 @@ test("an allowed host name must match one of the certificate's subject alternati
   await rejection(server, /^client certificate authentication failed$/)
 })
 
-test('the minimum TLS version and the cipher suites follow the flags', { skip: fullFormOnly }, async () => {
+test('the minimum TLS version and the cipher suites follow the flags', async () => {
   await using at = await createTlsFixture()
   await using newest = await start(at, serverArgs(at, '--tls-min-version=TLS1.3'))
   const ca = at.authority.cert

@@ -152,7 +152,8 @@ for (const route of ['http', 'socks5'] as const) {
 }
 
 for (const route of ['kubectl', 'http'] as const) {
-  test(`an expired OIDC token is refreshed in the kubeconfig (${route})`, variant, async (t) => {
+  const options = route === 'kubectl' ? { skip } : variant
+  test(`an expired OIDC token is refreshed in the kubeconfig (${route})`, options, async (t) => {
     const { api, home, server, kubeconfig, configure, output } = await setUp(t, route)
     const jwt = (exp: number): string => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.c2ln`
     const fresh = jwt(Math.floor(Date.now() / 1000) + 3600)
@@ -253,7 +254,8 @@ test('a TMPDIR that is too long for a socket, or missing, is not used', variant,
 const volume = JSON.stringify({ freeBytes: 1, kept: [{ name: 'kept-1.1', bytes: 1 }] })
 
 for (const route of ['kubectl', 'http'] as const) {
-  test(`kubectl exec shares the login, and stays on the cluster (${route})`, variant, async (t) => {
+  const options = route === 'kubectl' ? { skip } : variant
+  test(`kubectl exec shares the login, and stays on the cluster (${route})`, options, async (t) => {
     const { api, tmp, configure, logInWith, countLogins, run } = await setUp(t, route)
     const other = await FakeApiServer.start(t, 0)
     logInWith(':')

@@ -83,7 +83,7 @@ test('each member is defragmented, the leader last', { skip: skipLong }, async (
   )
 })
 
-test('helm upgrade keeps a replica count set by kubectl scale', { skip: skipLong }, async () => {
+test('helm upgrade keeps a replica count set by kubectl scale', { skip }, async () => {
   const before = await secret('keelson-peer-tls')
   await release.plane.scale(4)
   await release.upgrade('service.annotations.example=one')
