@@ -6,7 +6,8 @@ import { eventually } from '../support/eventually.ts'
 import { at, chartFolder } from '../support/kubernetes/chart.ts'
 import { ControlPlane, full, type Images, programsFolder } from '../support/kubernetes/control-plane.ts'
 
-const ofMembers = '--selector=app.kubernetes.io/component=member'
+const memberLabel = 'app.kubernetes.io/component=member'
+const ofMembers = `--selector=${memberLabel}`
 export const asFlags = (settings: readonly string[]): string[] =>
   settings.map((setting) => (setting.startsWith('--') ? setting : `--set=${setting}`))
 
@@ -69,11 +70,11 @@ export class ChartRelease {
   }
 
   async replicas(): Promise<number> {
-    return at(await this.plane.json('statefulset', 'keelson'), 'spec', 'replicas')
+    return at(await this.plane.statefulSet(), 'spec', 'replicas')
   }
 
   async members(): Promise<readonly MemberPod[]> {
-    return at(await this.plane.json('pods', ofMembers), 'items')
+    return at(await this.plane.readCore(`pods?labelSelector=${memberLabel}`), 'items')
   }
 
   /** Waits until all pods have the latest template, are available and are voters. */
@@ -91,7 +92,7 @@ export class ChartRelease {
 
   /** Host and port of the client Service. */
   async endpoint(): Promise<string> {
-    return `${at(await this.plane.json('service', 'keelson'), 'spec', 'clusterIP')}:2379`
+    return `${at(await this.plane.readCore('services/keelson'), 'spec', 'clusterIP')}:2379`
   }
 
   /** Returns a file of the client TLS Secret, once the controller has created it. */

@@ -1,13 +1,12 @@
 /** Waits for the controller's events and conditions. */
 import assert from 'node:assert/strict'
 import { parseStatus } from '../../src/kubernetes/controller/model/membership-map.ts'
-import { eventually } from '../support/eventually.ts'
 import { at } from '../support/kubernetes/chart.ts'
-import type { ControlPlane } from '../support/kubernetes/control-plane.ts'
+import { type ControlPlane, pollApi } from '../support/kubernetes/control-plane.ts'
 
 /** Resolves with the event's message. */
 export function waitForControllerEvent(plane: ControlPlane, reason: string, words: RegExp): Promise<string> {
-  return eventually(
+  return pollApi(
     `${reason} ${words}`,
     async () => (await plane.events()).find((event) => event.reason === reason && words.test(event.message))?.message,
   )
@@ -15,8 +14,8 @@ export function waitForControllerEvent(plane: ControlPlane, reason: string, word
 
 /** Resolves with `Reason: message` once it matches `words`. */
 export function waitForControllerCondition(plane: ControlPlane, type: string, words: RegExp): Promise<string> {
-  return eventually(type, async () => {
-    const status = parseStatus(at(await plane.json('configmap', 'keelson-membership'), 'data'))
+  return pollApi(type, async () => {
+    const status = parseStatus(at(await plane.readCore('configmaps/keelson-membership'), 'data'))
     const condition = status?.conditions.find((each) => each.type === type)
     const text = `${condition?.reason}: ${condition?.message}`
     assert.match(text, words)

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
-import { type ControlPlane, full, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { type ControlPlane, full, pollApi, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { LoadedSet } from '../loaded-set.ts'
 
 let loaded: LoadedSet | undefined
@@ -28,13 +28,11 @@ after(async () => {
 })
 
 test('kubectl apply creates three voters with one bootstrap permit', { skip }, async (t) => {
-  await eventually('three pods run', async () =>
+  await pollApi('three pods run', async () =>
     (await set().members()).filter(({ ip }) => ip !== '').length === 3 ? true : undefined,
   )
   t.diagnostic(`from the last pod's start to three voters: ${await cluster().settled(3)} s`)
-  await eventually('all are ready', async () =>
-    (await set().members()).every(({ ready }) => ready) ? true : undefined,
-  )
+  await pollApi('all are ready', async () => ((await set().members()).every(({ ready }) => ready) ? true : undefined))
   assert.equal((await eventsSince(0, 'PermitGranted')).length, 1)
   await set().startLoad()
 })
@@ -57,7 +55,7 @@ test(`${scaleDown} in one command: members vote until removed, highest ordinal f
   await cluster().scale(1)
   t.diagnostic(`${scaleDown}: ${await cluster().settled(1)} s`)
   assert.deepEqual(await set().waitForOrdinals(departing.length, from, 'MemberRemoved'), departing)
-  await eventually('one pod is left', async () => ((await set().members()).length === 1 ? true : undefined))
+  await pollApi('one pod is left', async () => ((await set().members()).length === 1 ? true : undefined))
   for (const { name, uid } of pods.slice(1)) {
     const log = await cluster().logsOf(name, uid)
     // A member queries its shutdown intent only if it is signaled before it is removed.
@@ -83,7 +81,7 @@ test('a deleted pod and volume are replaced at the same ordinal while the others
     const from = await countEvents()
     await cluster().kubectl('delete', 'pvc', `data-keelson-${slot}`, '--wait=false')
     await cluster().kubectl('delete', 'pod', `keelson-${slot}`, '--wait=false')
-    await eventually('the member is promoted', async () => (await eventsSince(from, 'MemberPromoted'))[0])
+    await pollApi('the member is promoted', async () => (await eventsSince(from, 'MemberPromoted'))[0])
     t.diagnostic(`volume of pod ${slot} replaced; then synced after ${await cluster().settled(3)} s`)
     assert.deepEqual(await set().waitForOrdinals(3, from, 'MemberReplaced', 'MemberAdded', 'MemberPromoted'), [
       slot,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
 import { chartFolder as chart, manifestsFile } from '../../support/kubernetes/chart.ts'
-import { skip, skipLong } from '../../support/kubernetes/control-plane.ts'
+import { full, pollApi, skip, skipLong } from '../../support/kubernetes/control-plane.ts'
 import { asFlags, ChartRelease, quickProbes } from '../chart-release.ts'
 
 const release = new ChartRelease(skip)
@@ -21,6 +21,8 @@ test('helm install --wait creates three voters with TLS, and binds a late backup
     '--set=tls.client.mode=auto,backup.enabled=true,persistence.size=1Gi,backup.size=1Gi',
     '--set=defrag.schedule=@yearly,backup.storageClass=late',
     ...asFlags(quickProbes),
+    // In the short form, scaling.test.ts runs a standby controller.
+    ...(full ? [] : ['--set=controller.replicas=1']),
     '--wait',
   )
   assert.match(notes, /Keelson \S+ is installed as keelson in namespace default\./)
@@ -167,7 +169,7 @@ async function everyMemberHasPeerFiles(): Promise<true | undefined> {
 
 test('helm uninstall stops the pods immediately and keeps the data', { skip }, async () => {
   await release.plane.helm('uninstall', 'keelson')
-  await eventually('no pod is left', async () => ((await release.members()).length === 0 ? true : undefined))
+  await pollApi('no pod is left', async () => ((await release.members()).length === 0 ? true : undefined))
   const { items } = (await release.plane.json('persistentvolumeclaims')) as {
     items: readonly { metadata: { name: string } }[]
   }

@@ -43,7 +43,8 @@ let env: Record<string, string> | undefined
 
 export const environment = () => (env ??= pluginEnvironment(home, release.plane.kubeconfig))
 export const plugin = (...words: string[]) => pluginOutput(environment(), ...words)
-const readSecret = async (name: string, key: string) => atob(at(await release.plane.json('secret', name), 'data', key))
+const readSecret = async (name: string, key: string) =>
+  atob(at(await release.plane.readCore(`secrets/${name}`), 'data', key))
 
 export async function withClient<T>(login: string | undefined, use: (client: Client) => Promise<T>): Promise<T> {
   const credentials: ClientOptions['credentials'] =

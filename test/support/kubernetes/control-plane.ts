@@ -24,6 +24,19 @@ const upLimitMs = 180_000
 /** The pause between two polls of the API server. */
 export const apiPollMs = 400
 
+/** Like `eventually`, with a pause of `apiPollMs` after each attempt that fails or returns undefined. */
+export function pollApi<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
+  return eventually(what, async () => {
+    let result: T | undefined
+    try {
+      result = await ask()
+      return result
+    } finally {
+      if (result === undefined) await pause(apiPollMs)
+    }
+  })
+}
+
 /** The path of one of the control plane's scripts. */
 export function script(name: 'build' | 'up' | 'down' | 'fault' | 'smoke'): string {
   return join(root, 'test/k8s/plane', `${name}.sh`)
@@ -188,6 +201,11 @@ export class ControlPlane implements AsyncDisposable {
     return items
       .sort((a, b) => (a.eventTime < b.eventTime ? -1 : 1))
       .map(({ reason, message }) => ({ reason, message }))
+  }
+
+  /** Reads a path below the namespace `default` in the core API group, such as `secrets/keelson-root`. */
+  readCore(resource: string): Promise<Record<string, unknown>> {
+    return this.#read('api/v1', resource)
   }
 
   statefulSet(): Promise<RawSet> {
