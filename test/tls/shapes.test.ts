@@ -200,7 +200,10 @@ for (const { name, server, ctl, shapes, skip } of products) {
       await t.test('peer port', () => checkListener(peer, shapes))
       await t.test('metrics port', () => {
         // This listener also matches the client's address against its names. The wildcards would have to be looked up.
-        const table = shapes.filter(({ name }) => !/^a (bare|partial) wildcard$/.test(name))
+        // The short form takes a sample, because the client and peer ports get every shape.
+        const table = shapes
+          .filter(({ name }, i) => isFullForm || i % 4 === 0 || name === 'another address')
+          .filter(({ name }) => !/^a (bare|partial) wildcard$/.test(name))
         return checkListener(
           metrics,
           table.map((shape) => (shape.name === 'another address' ? { ...shape, acceptedAs: [] } : shape)),

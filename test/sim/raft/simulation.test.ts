@@ -10,7 +10,8 @@ import { emptyRunStats, type RunStats } from './run-stats.ts'
 import { featuresOf } from './simulation.ts'
 
 const program = compiledPath('test/sim/raft/seed-worker.ts')
-const seeds = isFullForm ? 500 : 20
+/** The test of the events below checks the same invariants for the first 50 seeds. */
+const seeds = isFullForm ? 500 : 4
 /** Enough seeds to detect each broken rule several times. */
 const seedsToNotice = 2_000
 

@@ -54,7 +54,7 @@ test("the last member of a region recovers if it crashes just after announcing t
   }
 })
 
-const strideMs = isFullForm ? 13 : 26
+const strideMs = isFullForm ? 13 : 52
 
 for (const shape of shapes) {
   test(`${shape.regions}x${shape.members}, fast path ${shape.fast}: each role crashes or is partitioned at each step of a write`, {

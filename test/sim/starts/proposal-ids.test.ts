@@ -49,7 +49,7 @@ function slot(term: number, index: number, key: string): Slot {
 test('--force-new-cluster keeps the writes that its fast votes may have committed', async () => {
   const slots = [slot(2, 4, 'b'), slot(2, 3, 'a'), slot(1, 5, 'of an earlier term'), slot(2, 6, 'after a gap')]
   await sweepCrashPoints({
-    stops: isFullForm ? 'both' : 'alternating',
+    stops: isFullForm ? 'both' : 'sampled',
     before: (disk) => memberOfTwo(disk.start(), supportedLevel, slots),
     cut: (files) => openMemberOnDisk(files, alone),
     after: async (disk) => assert.deepEqual(await withDrainedMember(disk.start(), alone, keysOf), ['a=@2', 'b=@3']),

@@ -1,4 +1,7 @@
-/** Kills a starting member, or cuts its power, at every disk modification, and checks the next start. */
+/**
+ * Kills a starting member, or cuts its power, at every disk modification, and checks the next start. The short form
+ * takes every third modification.
+ */
 
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
@@ -38,7 +41,7 @@ const walDir = `${dataDir}/member/wal`
 const lost = { name: 'b', peerUrls: ['http://10.0.0.2:2380'] }
 
 async function atEveryCrashPoint(t: TestContext, what: Omit<CrashSweep, 'stops'>): Promise<void> {
-  t.diagnostic(`${await sweepCrashPoints({ ...what, stops: isFullForm ? 'both' : 'alternating' })} moments`)
+  t.diagnostic(`${await sweepCrashPoints({ ...what, stops: isFullForm ? 'both' : 'sampled' })} moments`)
 }
 
 /** Runs `work` on a member that holds `keys` and returns its result. */

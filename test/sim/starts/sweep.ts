@@ -4,12 +4,12 @@ import type { Files } from '../../../src/platform/io/files.ts'
 import { changingOperations, SimulatedDisk, type Stop } from '../../support/simulated/disk.ts'
 import { dataDir } from '../../support/starts/member-on-disk.ts'
 
-type Stops = 'both' | 'alternating' | 'power'
+type Stops = 'both' | 'sampled' | 'power'
 
-/** How the process stops at the crash point with this index. Full forms use `both`, which takes twice as long. */
+/** How the process stops at the crash point with this index. Full forms use `both`. `sampled` takes every third. */
 const stopsAt: Record<Stops, (index: number) => readonly Stop[]> = {
   both: () => ['kill', 'power'],
-  alternating: (index) => [index % 2 === 0 ? 'power' : 'kill'],
+  sampled: (index) => (index % 3 === 0 ? [index % 2 === 0 ? 'power' : 'kill'] : []),
   power: () => ['power'],
 }
 

@@ -116,7 +116,7 @@ function change({ store }: Pick<TestStore, 'store'>, draw: Draw): void {
   } else store.applyPut(put())
 }
 
-for (let seed = 1; seed <= (isFullForm ? 12 : 3); seed++) {
+for (let seed = 1; seed <= (isFullForm ? 12 : 1); seed++) {
   test(`starting from a checkpoint equals starting from rows, across writes, compactions and crashes (seed ${seed})`, async () => {
     const draw = draws(seed)
     const checkpointStorage = new TestCheckpoint()

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { openStore, putOf, TestCheckpoint, TestEngine, TestStore } from '../../../../test/support/fixtures/store.ts'
+import { isFullForm } from '../../../../test/support/full-form.ts'
 import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
 import { inRange, keyRange } from '../../../base/bytes.ts'
 import { RowCounter } from '../../../storage/engine/applied.ts'
@@ -288,7 +289,7 @@ for (const hasCheckpoint of [false, true]) {
     const steps = { keys: 700, writes: 512, values: 512 }
     const scene = new Scene(await TestStore.open({ engine, steps, valueCacheBytes: 50_000 }), seed)
     await scene.put(['a/', 'b/', 'c/'].flatMap((prefix) => Array.from({ length: 2000 }, (_, i) => keyOf(prefix, i))))
-    for (let restarts = 0; restarts < 3; restarts++) {
+    for (let restarts = 0; restarts < (isFullForm ? 3 : 2); restarts++) {
       for (let i = 0; i < 50; i++) await scene.step()
       await scene.finish()
     }

@@ -11,7 +11,7 @@ import { mutants } from './mutants.ts'
 /** A seed's schedule does not depend on the member's code. */
 const seeds = isFullForm ? [7, 11, 13, 20, 22, 24, 40, 43, 200] : [11, 13, 20, 24, 40]
 /** The short form checks the schedules of these seeds, but does not run them. */
-const slowSeeds = new Set([20, 24])
+const slowSeeds = new Set([13, 20, 24])
 
 test('the fixed seeds draw every fault, both cluster sizes, the fast path and C-Raft', () => {
   const schedules = seeds.map(drawSchedule)

@@ -46,7 +46,10 @@ for (const [beginning, short, full] of [
   ['old copies', 1, 2],
 ] as const) {
   const length = isFullForm ? full : short
-  const stories = [...enumerateStories(beginning, length).entries()]
+  // The short form runs every third of the stories that have several steps.
+  const stories = [...enumerateStories(beginning, length).entries()].filter(
+    ([seed, { steps }]) => isFullForm || steps.length < 2 || seed % 3 === 0,
+  )
   for (let first = 0; first < stories.length; first += storiesPerTest) {
     test(`no story of up to ${length} steps loses a write or stays down: ${beginning}, from seed ${first}`, {
       skip: beginning === 'old copies' && fullFormOnly,
