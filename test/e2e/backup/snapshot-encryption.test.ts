@@ -52,7 +52,8 @@ function run(words: string, env = {}, runWords = runKeelsonctl) {
 }
 
 async function succeed(words: string, env = {}): Promise<string> {
-  const { status, stdout, stderr } = await run(words, env)
+  const needsProcess = 'TMPDIR' in env || words.includes('--data-dir')
+  const { status, stdout, stderr } = await run(words, env, needsProcess ? runKeelsonctl : runAnywhere)
   assert.equal(status, 0, stderr)
   return stdout
 }

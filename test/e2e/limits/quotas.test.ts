@@ -19,8 +19,10 @@ import { scrape } from '../../support/metrics-session.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 import { annLogin, enableTestAuth, rootLogin } from '../security/auth-setup.ts'
 
+const runAnywhere = isFullForm ? runKeelsonctl : runInProcess
 const timeouts = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 const connect = (endpoint: string): Client => new Client({ endpoints: [endpoint], ...timeouts })
 const exceeded = { reason: 'QuotaExceeded', code: Code.ResourceExhausted }
@@ -44,7 +46,7 @@ test('three members enforce quotas alike', async (t) => {
   const [first, second] = await cluster.followers()
   assert.ok(first !== undefined && second !== undefined)
   await using client = connect(first.endpoint)
-  const ctl = (...args: string[]) => runKeelsonctl(['--endpoints', first.endpoint, ...args])
+  const ctl = (...args: string[]) => runAnywhere(['--endpoints', first.endpoint, ...args])
 
   await t.test('bad requests are rejected, and the first quota needs only a quorum', async () => {
     await assert.rejects(client.quotas.remove('/none/'), { reason: 'QuotaNotFound', message: /"\/none\/"/ })
@@ -141,7 +143,7 @@ test('three members enforce quotas alike', async (t) => {
     ]
     for (const line of expected) assert.ok(lines.includes(`keelson_quota_${line}`), line)
     assert.match(await scrape(second.endpoint), /^keelson_quota_rejections_total{limit="rate",prefix="\/slow\/"} 1$/m)
-    assert.equal((await ctl('quota', 'remove', '/slow/')).status, 0)
+    assert.equal((await runKeelsonctl(['--endpoints', first.endpoint, 'quota', 'remove', '/slow/'])).status, 0)
     assert.doesNotMatch(await scrape(first.endpoint), /\/slow\//)
   })
 
@@ -207,11 +209,11 @@ test('quotas leave a cluster with its backups', async (t) => {
   await client.quotas.set('ann/', { keys: 1, bytes: 6 })
   await client.kv.put('ann/1', 'x')
   const snapshot = `${data.path}/saved.snap`
-  assert.equal((await runKeelsonctl(['--endpoints', server.endpoint, 'snapshot', 'save', snapshot])).status, 0)
+  assert.equal((await runAnywhere(['--endpoints', server.endpoint, 'snapshot', 'save', snapshot])).status, 0)
   let restores = 0
   const restore = async (file: string): Promise<KeelsonProcess> => {
     const dataDir = `${data.path}/restored-${restores++}`
-    assert.equal((await runKeelsonctl(['snapshot', 'restore', file, '--data-dir', dataDir])).status, 0)
+    assert.equal((await runAnywhere(['snapshot', 'restore', file, '--data-dir', dataDir])).status, 0)
     return KeelsonProcess.start({ dataDir })
   }
 

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { readFirstSnippet } from '../../support/client-guide.ts'
 import { etcdctl, etcdctlMissing } from '../../support/etcdctl.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import {
   assertProgramsWork,
   emptyProject,
@@ -19,20 +19,32 @@ import {
 } from '../../support/installation.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { commandOutput } from '../../support/run-command.ts'
+import { testDirectory } from '../../support/temporary-directory.ts'
 
 /** Installed by the test instead of as a development dependency, because only one example uses it. */
 const vitest = 'vitest@4.1.12'
 
-test('the package contains the entry points of package.json, and the console', async () => {
+/** Copies `paths` and the files that decide whether npm packs them. Even a dry run compresses every packed file. */
+async function copyForPacking(t: TestContext, paths: readonly string[]): Promise<string> {
+  const copy = join(testDirectory(t), 'package')
+  const filter = (source: string): boolean => {
+    const name = relative(projectRoot, source)
+    if (name === '' || ['package.json', '.gitignore', '.npmignore'].includes(basename(name))) return true
+    return paths.some((path) => path === name || path.startsWith(`${name}/`))
+  }
+  await cp(projectRoot, copy, { recursive: true, filter })
+  return copy
+}
+
+test('the package contains the entry points of package.json, and the console', async (t) => {
   const manifest = JSON.parse(await readFile(join(projectRoot, 'package.json'), 'utf8'))
   const entryPoints =
     JSON.stringify([manifest.bin, manifest.exports]).match(/dist\/[^"]+/g) ?? assert.fail('none found')
-  const args = ['pack', '--dry-run', '--ignore-scripts', '--json']
-  const [tarball] = Object.values<{ files: { path: string }[] }>(
-    JSON.parse(await commandOutput('npm', args, { cwd: projectRoot })),
-  )
-  const packed = new Set(tarball?.files.map(({ path }) => path))
   const required = [...entryPoints, 'dist/programs/keelsonctl.cjs', 'dist/protocols/console/page/app.js']
+  const cwd = isFullForm ? projectRoot : await copyForPacking(t, required)
+  const args = ['pack', '--dry-run', '--ignore-scripts', '--json']
+  const [tarball] = Object.values<{ files: { path: string }[] }>(JSON.parse(await commandOutput('npm', args, { cwd })))
+  const packed = new Set(tarball?.files.map(({ path }) => path))
   assert.deepEqual(
     required.filter((path) => !packed.has(path)),
     [],

@@ -4,7 +4,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { isFullForm } from '../../support/full-form.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { runInProcess } from '../cli/in-process.ts'
+
+const runAnywhere = isFullForm ? runKeelsonctl : runInProcess
 
 test('kept data is measured, reported and removed while the member runs, and nothing else can be removed', async () => {
   await using cluster = await startCluster({ members: 1 })
@@ -21,14 +25,14 @@ test('kept data is measured, reported and removed while the member runs, and not
     assert.deepEqual(text.match(/(?<=^keelson_member_condition_info).*/gm), ['{condition="healthy"} 1'])
     return true
   })
-  assert.match((await runKeelsonctl([`--endpoints=${clientUrl}`, 'doctor'])).stdout, /keeps 3 directories/)
+  assert.match((await runAnywhere([`--endpoints=${clientUrl}`, 'doctor'])).stdout, /keeps 3 directories/)
 
-  const kept = (...args: string[]) => runKeelsonctl(['kept', ...args, `--data-dir=${dataDir}`])
+  const kept = (...args: string[]) => runAnywhere(['kept', ...args, `--data-dir=${dataDir}`])
   assert.deepEqual((await kept('list')).stdout.match(/^[^ ,]+/gm), names)
   for (const name of ['member/state', 'removed-a/..'])
     assert.match((await kept('remove', name)).stderr, /is not kept data/)
   assert.match((await kept('remove', 'removed-a')).stderr, /holds another history/)
   for (const name of names) assert.equal((await kept('remove', name)).status, 0)
-  assert.equal((await kept('list')).stdout, 'No kept data\n')
+  assert.equal((await runKeelsonctl(['kept', 'list', `--data-dir=${dataDir}`])).stdout, 'No kept data\n')
   await client.put('k', 'v')
 })

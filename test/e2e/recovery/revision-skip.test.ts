@@ -13,7 +13,7 @@ import { openArchive, startArchiver } from '../../support/archive.ts'
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { assertRecoveredAt } from '../../support/recovery-revision.ts'
 import { assertSameState, replicaCalls, startReplica } from '../../support/replica.ts'
@@ -21,12 +21,13 @@ import { restoreFlags } from '../../support/restore.ts'
 import { runCommand } from '../../support/run-command.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const force = ['--force-new-cluster']
 
 /** Returns both outputs of a command that must succeed. */
 async function ctl(...args: string[]): Promise<string> {
-  const { status, stdout, stderr } = await runKeelsonctl(args)
+  const { status, stdout, stderr } = await (isFullForm ? runKeelsonctl : runInProcess)(args)
   assert.equal(status, 0, stderr)
   return stdout + stderr
 }

@@ -8,13 +8,15 @@ import { EtcdProcess, etcdMissing } from '../../support/etcd-process.ts'
 import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { freePorts } from '../../support/free-port.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { scrape } from '../../support/metrics-session.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const skip = etcdMissing() ?? false
+const runAnywhere = isFullForm ? runKeelsonctl : runInProcess
 
 const reserveUrl = async (): Promise<string> => `http://127.0.0.1:${(await freePorts(1))[0]}`
 const startEtcd = (path: string, url: string) =>
@@ -26,8 +28,8 @@ const startEtcd = (path: string, url: string) =>
 const connect = (endpoint: string) =>
   new Client({ endpoints: endpoint, dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 })
 
-function keelsonctlAt(endpoint: string) {
-  const run = (line: string) => runKeelsonctl([`--endpoints=${endpoint}`, ...line.split(' ')])
+function keelsonctlAt(endpoint: string, runWords = runAnywhere) {
+  const run = (line: string) => runWords([`--endpoints=${endpoint}`, ...line.split(' ')])
   const expect = async (line: string, status: number, pattern: RegExp): Promise<string> => {
     const result = await run(line)
     assert.match(result.stdout + result.stderr, pattern, line)
@@ -77,7 +79,7 @@ test('the commands lead from etcd to Keelson and back', { skip }, async () => {
   assert.doesNotMatch(await scrape(replica.endpoint), /^keelson_replica_/m)
 
   const targetUrl = await reserveUrl()
-  await expect(`replica feed ${targetUrl}`, 0, /waiting for its target/)
+  await keelsonctlAt(replica.endpoint, runKeelsonctl).expect(`replica feed ${targetUrl}`, 0, /waiting for its target/)
   await expect(`snapshot save ${data.path}/base.db`, 0, /saved/)
   await promisify(execFile)(etcdutlProgram(), [
     'snapshot',

@@ -38,6 +38,7 @@ async function reserveEtcd() {
     running = await EtcdProcess.start(dataDir, [
       `--listen-client-urls=${url}`,
       `--advertise-client-urls=${url}`,
+      '--bcrypt-cost=4',
       ...fast,
     ])
   }

@@ -11,10 +11,11 @@ import { RegionsService } from '../../../src/generated/keelson/region_admin.ts'
 import { methods } from '../../support/client.ts'
 import { type ClusterMember, TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fullFormOnly } from '../../support/full-form.ts'
+import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { truncateLog } from '../../support/large-store.ts'
 import { enableCRaft, splitIntoRegions } from '../../support/regions.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
 const { regionList, regionAdd, regionPromote, regionRemove } = RegionsService.methods
 let cluster: TestCluster
@@ -40,7 +41,9 @@ async function get(at: ClusterMember, key: string): Promise<string | undefined> 
 }
 
 async function ctl(at: ClusterMember, ...args: string[]): Promise<string> {
-  const { stdout, stderr } = await runKeelsonctl([`--endpoints=${at.endpoint}`, ...args])
+  // `top` reads the width of the process's terminal, and `region add` checks the built program.
+  const run = isFullForm || args[0] === 'top' || args[1] === 'add' ? runKeelsonctl : runInProcess
+  const { stdout, stderr } = await run([`--endpoints=${at.endpoint}`, ...args])
   return stdout + stderr
 }
 

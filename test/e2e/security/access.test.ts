@@ -12,7 +12,9 @@ import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
+import { runInProcess } from '../cli/in-process.ts'
 
+const runAnywhere = isFullForm ? runKeelsonctl : runInProcess
 const cheapHashes = '--bcrypt-cost=4'
 const patient = { dialTimeoutMs: 60_000, requestTimeoutMs: 60_000 }
 const users = `auth:
@@ -34,7 +36,7 @@ for (const server of ['Keelson', 'etcd']) {
       ? EtcdProcess.start(cwd, [cheapHashes])
       : KeelsonProcess.start({ dataDir: join(cwd, 'data'), args: [cheapHashes] }))
     const run = (password: string, ...words: string[]) =>
-      runKeelsonctl([`--endpoints=${member.endpoint}`, `--user=root:${password}`, 'access', ...words], {
+      runAnywhere([`--endpoints=${member.endpoint}`, `--user=root:${password}`, 'access', ...words], {
         cwd,
         env: { SHOP: 'pw' },
       })
@@ -152,12 +154,12 @@ test('a new cluster opens no client port before authentication is on, and its ar
     await root.put(key, 'value')
     await eventually(`${key} is archived`, async () => {
       assert.equal(archiver.exit, undefined)
-      return (await runKeelsonctl(['archive', 'log', `${folder}/archive`])).stdout.includes(key) || undefined
+      return (await runAnywhere(['archive', 'log', `${folder}/archive`])).stdout.includes(key) || undefined
     })
   }
   await eventually(
     'the first base',
-    async () => (await runKeelsonctl(['archive', 'verify', `${folder}/archive`])).status === 0 || undefined,
+    async () => (await runAnywhere(['archive', 'verify', `${folder}/archive`])).status === 0 || undefined,
   )
   await archive('before')
   await root.auth.changePassword('root', 'second')
