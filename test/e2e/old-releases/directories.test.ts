@@ -1,4 +1,4 @@
-/** Directories of release 0.6, which have no IDs, and adopt them on the previous release or on this build. */
+/** Directories of release 0.6, which have no IDs, and adopt them on release 0.8 or on this build. */
 import assert from 'node:assert/strict'
 import { cp, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -11,9 +11,13 @@ import { commandOutput } from '../../support/run-command.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
 const old = builtRelease('0.6.0')
+/** The last release that runs beside 0.6. */
+const adopting = builtRelease('0.8.0')
 const previous = previousProgram()
 const skip =
-  (old === undefined && missingRelease('0.6.0')) || (previous === undefined && missingRelease(previousRelease.version))
+  (old === undefined && missingRelease('0.6.0')) ||
+  (adopting === undefined && missingRelease('0.8.0')) ||
+  (previous === undefined && missingRelease(previousRelease.version))
 
 const oldCtl = (...args: string[]) =>
   commandOutput(process.execPath, [join(dirname(old ?? ''), 'keelsonctl.js'), ...args])
@@ -86,7 +90,7 @@ test('a cluster keeps its quorum on disk copies that were each made just before 
     await eventually('a write succeeds', () => member.client.put(member.name, 'v'))
     await member.stop()
     await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
-    member.program = previous
+    member.program = adopting
     await member.start()
   }
   for (const member of cluster.members) {
@@ -110,6 +114,11 @@ test('copies from before the upgrade catch up from the one member that has every
   for (const member of cluster.members) {
     await member.stop()
     await cp(member.dataDir, `${member.dataDir}-copy`, { recursive: true })
+    member.program = adopting
+    await member.start()
+  }
+  for (const member of cluster.members) {
+    await member.stop()
     member.program = previous
     await member.start()
   }
