@@ -80,7 +80,7 @@ export async function mayMakeRoom(series: Series, error: unknown): Promise<boole
   return (await listSnapshots(store, pattern)).length > stayingMin
 }
 
-function isOnFullDisk({ pattern }: Series, error: unknown): boolean {
+export function isOnFullDisk({ pattern }: Series, error: unknown): boolean {
   return !isS3(pattern) && isDiskFull(error)
 }
 

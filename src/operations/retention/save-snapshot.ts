@@ -4,9 +4,15 @@ import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
 import type { OutputStream } from '../backup/output-stream.ts'
 import { isOutOfSpace, isS3, type SnapshotStore } from '../backup/snapshot-store.ts'
 import { hasTime } from './catalog.ts'
-import { isDiskFull } from './disk-space.ts'
 import { identifyFile } from './fingerprint.ts'
-import { deleteAbandonedParts, mayMakeRoom, readBackMakingRoom, type Series, writeToFullStore } from './full-store.ts'
+import {
+  deleteAbandonedParts,
+  isOnFullDisk,
+  mayMakeRoom,
+  readBackMakingRoom,
+  type Series,
+  writeToFullStore,
+} from './full-store.ts'
 import { encodeSnapshot, type NewSnapshot, openNewHistory } from './new-snapshot.ts'
 import { type SnapshotDescription, writeOriginFile } from './origin-file.ts'
 import type { OpenNewSnapshot } from './replace.ts'
@@ -194,9 +200,9 @@ async function runStep<T>(save: Save, step: string, done: Promise<T>): Promise<T
   }
 }
 
-function adviseOnSpace({ name, keep }: Save, error: unknown): string {
-  if (keep === 0 || !isOutOfSpace(error)) return ''
-  return !isS3(name) && isDiskFull(error) ? fullDiskRemedy : fullStoreRemedy
+function adviseOnSpace(save: Save, error: unknown): string {
+  if (save.keep === 0 || !isOutOfSpace(error)) return ''
+  return isOnFullDisk(save, error) ? fullDiskRemedy : fullStoreRemedy
 }
 
 function doubtFailure(problem: string): Failure {
