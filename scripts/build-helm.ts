@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { goBuild } from '../test/support/install.ts'
-import { cachedHelm, controlPlaneModule, helmProgram, helmVersion } from '../test/support/kubernetes/chart.ts'
+import { cachedHelm, helmModule, helmProgram, helmVersion } from '../test/support/kubernetes/chart.ts'
 
 if (helmProgram() !== undefined) {
   console.log(`${helmProgram()} is already installed`)
@@ -14,8 +14,7 @@ const directory = dirname(cachedHelm)
 const temporary = `${directory}.${process.pid}`
 mkdirSync(temporary, { recursive: true })
 console.log(`building helm ${helmVersion} (a few minutes)`)
-// With the control plane's module, the Kubernetes client libraries are compiled once for both.
-if (!goBuild(controlPlaneModule, `${temporary}/`, 'helm.sh/helm/v3/cmd/helm')) {
+if (!goBuild(helmModule, `${temporary}/`, 'helm.sh/helm/v3/cmd/helm')) {
   rmSync(temporary, { recursive: true })
   console.error('cannot build helm: it needs Go on the PATH and access to the Go module proxy')
   process.exit(1)

@@ -199,7 +199,7 @@ tool (
 	github.com/prometheus-operator/prometheus-operator/cmd/prometheus-config-reloader
 )
 
-// The versions of ../plane/go.mod for what client-go imports, so that both modules share its compiled packages.
+// The versions of ../plane/helm/go.mod for what client-go imports, so that both modules share its compiled packages.
 replace (
 	github.com/fxamacker/cbor/v2 => github.com/fxamacker/cbor/v2 v2.9.1
 	github.com/go-openapi/jsonpointer => github.com/go-openapi/jsonpointer v1.0.0

@@ -21,11 +21,9 @@ export const valueNamesFile = join(chartFolder, 'files/value-names.json')
 const valuesFolder = join(root, 'test/helm/values')
 
 /** The Go module that pins Helm's version. */
-export const controlPlaneModule = join(root, 'test/k8s/plane')
-export const helmVersion = /helm\.sh\/helm\/v3 (v\S+)/.exec(
-  readFileSync(join(controlPlaneModule, 'go.mod'), 'utf8'),
-)?.[1]
-assert.ok(helmVersion !== undefined, `${controlPlaneModule}/go.mod does not require Helm`)
+export const helmModule = join(root, 'test/k8s/plane/helm')
+export const helmVersion = /helm\.sh\/helm\/v3 (v\S+)/.exec(readFileSync(join(helmModule, 'go.mod'), 'utf8'))?.[1]
+assert.ok(helmVersion !== undefined, `${helmModule}/go.mod does not require Helm`)
 /** The output path of `npm run tools -- helm`. */
 export const cachedHelm = join(
   process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
