@@ -20,6 +20,13 @@ import { MemoryBudget, noMemoryLimits } from './space/memory-budget.ts'
  */
 const engineWritePauseMs = 500
 
+/**
+ * At a revision that was just compacted, etcd's HashKV returns the hash from before the compaction. Matching that requires
+ * reading the whole store before each compaction, which takes about 15 ms for a store of this size. A larger store hashes
+ * the rows that remain, and reports the new compact revision, so nothing compares the two kinds of hash.
+ */
+const smallStoreBytes = 4 * 1024 * 1024
+
 /** A member's storage and Raft settings. */
 export interface StorageConfig {
   readonly storageEngine: 'rocksdb' | 'memory'
@@ -75,9 +82,7 @@ export function stateMachineOptions(
     store: {
       scheduler,
       valueCacheBytes,
-      // etcd still serves HashKV at a revision that was just compacted. Matching that requires hashing the rows before
-      // each compaction, which is cheap while there are few rows.
-      hashedCompactionRows: config.compactHashCheckMs > 0 ? Number.POSITIVE_INFINITY : 100_000,
+      hashedCompactionBytes: config.compactHashCheckMs > 0 ? Number.POSITIVE_INFINITY : smallStoreBytes,
       yieldToLoop: () => new Promise<void>((resolve) => setImmediate(resolve)),
       compaction: compactionPace(clock, {
         batchRows: config.compactionBatchLimit,

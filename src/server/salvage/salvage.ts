@@ -47,7 +47,7 @@ const machineOptions = {
     valueCacheBytes: 8 << 20,
     yieldToLoop,
     compaction: { batchRows: 1000, pause: () => yieldToLoop() },
-    hashedCompactionRows: 0,
+    hashedCompactionBytes: 0,
   },
   writeBehindBytes: 8 << 20,
   watchFragmentBytes: 1 << 20,

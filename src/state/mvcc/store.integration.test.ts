@@ -351,7 +351,7 @@ test('the hash does not depend on compaction progress, even when no key is left'
 })
 
 test('a compaction hashes the rows before deleting them, and HashKV returns that hash afterwards', async () => {
-  const test = await TestStore.open({ hashedCompactionRows: 1_000 })
+  const test = await TestStore.open({ hashedCompactionBytes: 100_000 })
   for (const [at, key] of ['a', 'b', 'a', 'c', 'b'].entries()) test.store.applyPut(putOf(key, `value ${at}`))
   const expected: unknown[] = []
   for (const revision of [3, 5]) {
@@ -372,7 +372,7 @@ test('a compaction hashes the rows before deleting them, and HashKV returns that
 })
 
 test('the hashes of an emptied store before and at its compaction name each other', async () => {
-  const { store } = await TestStore.open({ hashedCompactionRows: 1_000 })
+  const { store } = await TestStore.open({ hashedCompactionBytes: 100_000 })
   store.applyPut(putOf('lock', 'value'))
   await store.applyCompaction(2).ok?.finished
   assert.equal((await store.hashKv(0)).equivalentHash, undefined)
@@ -385,7 +385,7 @@ test('the hashes of an emptied store before and at its compaction name each othe
 })
 
 test('the current hash follows the data after a compaction at revision 0', async () => {
-  const { store } = await TestStore.open({ hashedCompactionRows: 1_000 })
+  const { store } = await TestStore.open({ hashedCompactionBytes: 100_000 })
   await (store.applyCompaction(0).ok ?? assert.fail()).finished
   store.applyPut(putOf('a', 'value'))
   assert.deepEqual(await store.hashKv(0), await store.hashKv(2))

@@ -8,7 +8,7 @@ import { CompactionRests, restsMax } from './compaction.ts'
 const compact = (store: Store, revision: number) => (store.applyCompaction(revision).ok ?? assert.fail()).finished
 
 test('waiting compactions collapse into the newest, with the same rows and hash as separate ones', async () => {
-  const [separate, collapsed] = await Promise.all([1, 2].map(() => TestStore.open({ hashedCompactionRows: 1_000 })))
+  const [separate, collapsed] = await Promise.all([1, 2].map(() => TestStore.open({ hashedCompactionBytes: 100_000 })))
   assert.ok(separate !== undefined && collapsed !== undefined)
   for (const { store } of [separate, collapsed]) {
     for (let i = 0; i < 60; i++) {
@@ -29,6 +29,26 @@ test('waiting compactions collapse into the newest, with the same rows and hash 
   )
   assert.deepEqual(hashes.at(-1), separate.store.compactionHashes().at(-1))
   assert.deepEqual(collapsed.engine.rows, separate.engine.rows)
+})
+
+test('a compaction of a few large rows reads none, and its hashes stay comparable with those of a store that does', async (t) => {
+  const hashing = await TestStore.open({ hashedCompactionBytes: Number.POSITIVE_INFINITY })
+  const large = await TestStore.open({ hashedCompactionBytes: 100_000 })
+  const reads = (['scan', 'get', 'getMany'] as const).map((method) => t.mock.method(large.engine, method))
+  for (const { store } of [hashing, large]) {
+    for (const key of ['a', 'b', 'c', 'a']) store.applyPut(putOf(key, 'v'.repeat(30_000)))
+    await compact(store, 5)
+    store.applyPut(putOf('b', 'later'))
+  }
+  assert.deepEqual(
+    reads.map(({ mock }) => mock.callCount()),
+    [0, 0, 0],
+  )
+  assert.deepEqual(large.engine.rows, hashing.engine.rows)
+  // Members compare only hashes that have the same compact revision.
+  assert.equal((await hashing.store.hashKv(5)).compactRevision, -1)
+  assert.equal((await large.store.hashKv(5)).compactRevision, 5)
+  assert.deepEqual(await large.store.hashKv(6), await hashing.store.hashKv(6))
 })
 
 test('a compaction deletes rows faster than a busy member writes them', async () => {
