@@ -25,6 +25,7 @@ import { ClusterFeed } from './cluster-feed.ts'
 import { readStringFields } from './json-body.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
 import {
+  type Heartbeat,
   type Logins,
   memberRemovedText,
   pageTokenHeader,
@@ -33,6 +34,7 @@ import {
   type Session,
   type Timeline,
 } from './messages.ts'
+import { PendingRequests } from './pending-requests.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
 import { attemptHeader, WriteAttempts } from './write-attempts.ts'
@@ -45,6 +47,7 @@ export interface ApiOptions extends MemberPorts {
   /** True if the member identifies users by their client certificates. */
   readonly acceptsCertificates: boolean
   readonly isRemoved: () => boolean
+  readonly authRevision: () => number | undefined
   /** Aborted when the member stops serving clients. */
   readonly stopping: AbortSignal
 }
@@ -56,7 +59,13 @@ const noPageToken = failure(
   `keelson: ${pageTokenHeader} must carry the pageToken of ${routes.session}`,
 )
 const repeatedAttempt = failure(Code.Unavailable, 'keelson: the connection broke before the response arrived')
+const streamRoutes: ReadonlySet<string> = new Set([routes.cluster, routes.search, routes.watch])
 const loginReasons: ReadonlySet<Reason | undefined> = new Set(['UserEmpty', 'InvalidAuthToken', 'AuthOldRevision'])
+
+function findOutage(host: ApiOptions['host']): Heartbeat['outage'] {
+  if (host.outage?.reason === 'DiskStalled') return 'diskStalled'
+  return host.outage === undefined && host.hasLeader() ? undefined : 'noLeader'
+}
 
 export class ConsoleApi {
   readonly #options: ApiOptions
@@ -64,6 +73,7 @@ export class ConsoleApi {
   readonly #sessions: Sessions
   readonly #gateway: Gateway
   readonly #feed: ClusterFeed
+  readonly #pending: PendingRequests
   readonly #attempts = new WriteAttempts()
   readonly #router = new Router<(response: ServerResponse, route: string, session?: UserSession) => Promise<void>>({
     [`${routes.gateway}*`]: (response, route, session) => this.#forward(route, response, session),
@@ -91,6 +101,7 @@ export class ConsoleApi {
     )
     this.#gateway = createGateway(readOnly ? { ...gateway, services: readOnlyServices(gateway.services) } : gateway)
     this.#feed = new ClusterFeed(options, calls)
+    this.#pending = new PendingRequests(clock)
   }
 
   /** @throws Failure or RequestError, to be sent to the client */
@@ -102,10 +113,9 @@ export class ConsoleApi {
     for (const name of ['authorization', 'grpc-metadata-authorization', 'grpc-metadata-token'])
       delete request.headers[name]
     const session = this.#sessions.find(request)
-    if (route === routes.session)
-      return request.url?.endsWith('?peek')
-        ? this.#peekSession(response, session)
-        : this.#sendSession(response, session)
+    if (route === routes.session && request.url?.endsWith('?peek')) return this.#sendHeartbeat(response, session)
+    this.#pending.track(response, { isStream: streamRoutes.has(route) })
+    if (route === routes.session) return this.#sendSession(response, session)
     if (route === routes.login) return this.#changeSession(response, session, await this.#logIn(response))
     if (route === routes.logout) return this.#changeSession(response, session, undefined)
     if (session !== undefined) this.#closeWithSession(response, session)
@@ -192,18 +202,26 @@ export class ConsoleApi {
     const isValid = host.auth.enabled && !loginReasons.has(await this.#checkPermission(response, found, probeKeyRead))
     if (!isValid) this.#sessions.end(found)
     const session = isValid ? found : undefined
-    this.#describeSession(response, session, (await this.#checkPermission(response, session, 'admin')) === undefined)
+    const admin = (await this.#checkPermission(response, session, 'admin')) === undefined
+    sendJson(response, 200, JSON.stringify(this.#describeSession(session, admin)))
   }
 
-  #peekSession(response: ServerResponse, found: UserSession | undefined): void {
-    const { auth } = this.#options.host
+  #sendHeartbeat(response: ServerResponse, found: UserSession | undefined): void {
+    const { host, authRevision } = this.#options
+    const { auth } = host
     const session = auth.enabled ? found : undefined
-    this.#describeSession(response, session, auth.recheck(session?.identity, ['admin']) === undefined)
+    const result: Heartbeat = {
+      ...this.#describeSession(session, auth.recheck(session?.identity, ['admin']) === undefined),
+      pending: this.#pending.listFor(response),
+      outage: findOutage(host),
+      authRevision: auth.enabled && session === undefined ? undefined : authRevision(),
+    }
+    sendJson(response, 200, JSON.stringify(result))
   }
 
-  #describeSession(response: ServerResponse, session: UserSession | undefined, admin: boolean): void {
+  #describeSession(session: UserSession | undefined, admin: boolean): Session {
     const { host, readOnly, memberName } = this.#options
-    const result: Session = {
+    return {
       pageToken: this.#sessions.pageToken(session),
       authEnabled: host.auth.enabled,
       ...(session && { user: session.user }),
@@ -214,7 +232,6 @@ export class ConsoleApi {
       maxRequestBytes: host.limits.maxRequestBytes,
       maxTxnOps: host.limits.maxTxnOps,
     }
-    sendJson(response, 200, JSON.stringify(result))
   }
 
   async #forward(route: string, response: ServerResponse, session: UserSession | undefined): Promise<void> {

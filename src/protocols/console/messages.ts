@@ -8,9 +8,12 @@
  */
 
 export const pageTokenHeader = 'x-keelson-console'
+/** `PAGE-NUMBER`: a random ID of the page, and the number of its request. A stream with this header also has empty lines. */
+export const requestIdHeader = 'x-keelson-request'
+export const heartbeatMs = 2_000
 
 export const routes = {
-  /** GET: `Session`. With the query `?peek`, the session's token is not used, so an idle session still expires. */
+  /** GET: `Session`. With the query `?peek`: `Heartbeat`, which does not use the session's token, so an idle session still expires. */
   session: 'api/session',
   /** POST `{ name, password }`: `Session`, with a new page token. */
   login: 'api/login',
@@ -31,8 +34,10 @@ export const routes = {
   compareHashes: 'api/compare-hashes',
   /** GET: downloads a snapshot. Usable as a link. */
   snapshot: 'api/snapshot',
-  /** POST: the JSON gateway, called as the session's user. Examples: `api/v3/kv/range`, `api/v3/watch`. */
+  /** POST: the JSON gateway, called as the session's user. Example: `api/v3/kv/range`. */
   gateway: 'api/v3/',
+  /** POST `WatchRequest`: a stream of `WatchResponse`. */
+  watch: 'api/v3/watch',
   // The requests of the following routes are defined in proto/keelson/explorer.proto.
   /** POST `TreeRequest`: `TreeResponse`. */
   tree: 'api/v3/explorer/tree',
@@ -79,6 +84,15 @@ export interface Session {
   readonly memberName: string
   readonly maxRequestBytes: number
   readonly maxTxnOps: number
+}
+
+export interface Heartbeat extends Session {
+  /** The numbers of the page's requests that the member is still working on. */
+  readonly pending?: readonly number[] | undefined
+  /** Set while the member may lack acknowledged writes. */
+  readonly outage?: 'noLeader' | 'diskStalled' | undefined
+  /** The revision of the users and roles. Absent until the user has logged in. */
+  readonly authRevision?: number | undefined
 }
 
 /** How each user can log in, which etcd's API does not reveal. */

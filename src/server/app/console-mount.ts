@@ -106,6 +106,7 @@ export class ConsoleMount {
           memberName: config.name,
           acceptsCertificates: config.clientTls.clientCertAuth && hasClientTls(config),
           isRemoved: () => host.running?.cluster.isRemoved === true,
+          authRevision: () => host.running?.machine.auth.revision,
           exposure: describeExposure(config),
           stopping: this.#stopping.signal,
         }),

@@ -85,12 +85,14 @@ export const accessSteps: Steps = {
 
   async 'a draft survives the expiry of its session'({ tab }) {
     await tab.finish('Log in', { User: 'root', Password: 'secret' })
+    await tab.go('keys//shop/motd')
     await tab.click('Edit')
     await tab.loaded()
     await tab.dialog.locator('textarea').fill('Closed today')
     await tab.page.context().clearCookies()
     await tab.page.getByRole('dialog', { name: 'Log in' }).waitFor()
     await tab.submit('Log in', { User: 'root', Password: 'secret' })
+    await tab.page.getByRole('dialog', { name: 'Log in' }).waitFor({ state: 'detached' })
     await tab.finish('Save')
     await tab.sees('Closed today')
   },

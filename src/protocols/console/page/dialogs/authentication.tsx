@@ -64,6 +64,7 @@ export function DisableAuthentication() {
       title="Disable authentication"
       action="Disable"
       confirm="disable"
+      recheck="inWork"
       work={() => switchAuthentication('disable')}
     >
       <p>Anybody who can connect to the cluster can then read and change everything.</p>

@@ -20,7 +20,7 @@ export function Disconnect({ id }: { id: string }) {
   const name = escapeName(id)
   const work = async () => `Closed ${formatQuantity(await disconnectEverywhere(id, 0), 'connection')} of ${name}.`
   return (
-    <FormDialog title={`Disconnect ${name}`} action="Disconnect" confirm={name} work={work}>
+    <FormDialog title={`Disconnect ${name}`} action="Disconnect" confirm={name} recheck="inWork" work={work}>
       <p>
         All members close the connections of every program that uses this identity. Most programs reconnect at once: to
         stop them, block the client instead.
@@ -37,7 +37,7 @@ export function Block({ id }: { id: string }) {
     return `Closed ${closed} of ${name}, and blocked it for ${formatSeconds(seconds)}.`
   }
   return (
-    <FormDialog title={`Block ${name}`} action="Block" confirm={name} work={work}>
+    <FormDialog title={`Block ${name}`} action="Block" confirm={name} recheck="inWork" work={work}>
       <p>
         All members close the connections of every program that uses this identity, and reject its requests. A blocked
         client cannot renew its leases, so it may lose its locks. A member forgets its blocks when it restarts.
@@ -54,7 +54,7 @@ export function Unblock({ id }: { id: string }) {
   const name = escapeName(id)
   const work = () => disconnectEverywhere(id, 0).then(() => `Unblocked ${name}.`)
   return (
-    <FormDialog title={`Unblock ${name}`} action="Unblock" work={work}>
+    <FormDialog title={`Unblock ${name}`} action="Unblock" recheck="inWork" work={work}>
       <p>The members close the client's connections once more, and then accept its requests again.</p>
     </FormDialog>
   )

@@ -141,6 +141,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
       wide
       title={kv ? 'Edit' : 'New key'}
       action={explanation?.action ?? 'Save'}
+      recheck="inWork"
       work={work}
       status={
         status ||

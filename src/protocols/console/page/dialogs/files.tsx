@@ -84,7 +84,7 @@ export function Export({ selection, revision }: { selection: Selection; revision
     Value: ({ value }: Pair) => <Excerpt value={value} />,
   }
   return (
-    <FormDialog wide title="Export" action="Download" work={work}>
+    <FormDialog wide title="Export" action="Download" onlyReads work={work}>
       <p>
         Export <SelectionText selection={selection} /> at {revision ? `revision ${revision}` : 'the current revision'}.
         Keys that have a lease are marked, and an import skips them by default.

@@ -25,7 +25,7 @@ export function Grant() {
     return `Granted lease ${formatLeaseId(ID)}.`
   }
   return (
-    <FormDialog title="New lease" action="Grant" work={work}>
+    <FormDialog title="New lease" action="Grant" recheck="inWork" work={work}>
       <Field label="Time to live, in seconds" name="ttl" type="number" initial={3600} required />
     </FormDialog>
   )

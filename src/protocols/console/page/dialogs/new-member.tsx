@@ -111,7 +111,7 @@ export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: C
     return <AddMember cluster={cluster} replaced={addReplacement(cluster, member)} />
   }
   return (
-    <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} work={work}>
+    <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} recheck="inWork" work={work}>
       <p>If the member still has its data, start it again instead: it catches up by itself.</p>
       <p>This step removes the member for good. The next step shows the command that starts its replacement.</p>
       <p class="muted">

@@ -31,7 +31,7 @@ export function MoveLeader(member: ClusterMember) {
   const work = () =>
     writeRepeatable(call(routes.moveLeader, { memberId: member.id })).then(() => `${name} is now the leader.`)
   return (
-    <FormDialog title={`Make ${name} the leader`} action="Transfer leadership" work={work}>
+    <FormDialog title={`Make ${name} the leader`} action="Transfer leadership" recheck="inWork" work={work}>
       <p>Writes pause briefly during the leadership transfer.</p>
     </FormDialog>
   )
@@ -43,7 +43,7 @@ export function Promote(member: ClusterMember) {
   const isVoter = () => findMember(ID).then((found) => found !== undefined && !found.isLearner)
   const work = () => writeAndConfirm('cluster/member/promote', { ID }, isVoter).then(() => `Promoted ${name}.`)
   return (
-    <FormDialog title={`Promote ${name}`} action="Promote" work={work}>
+    <FormDialog title={`Promote ${name}`} action="Promote" recheck="inWork" work={work}>
       <p>The learner becomes a voter and counts towards the quorum. It must have caught up with the leader.</p>
     </FormDialog>
   )
@@ -54,7 +54,7 @@ export function Defragment(member: ClusterMember) {
   const work = () =>
     writeRepeatable(call(routes.defragment, { memberId: member.id })).then(() => `Defragmented ${name}.`)
   return (
-    <FormDialog title={`Defragment ${name}`} action="Defragment" work={work}>
+    <FormDialog title={`Defragment ${name}`} action="Defragment" recheck="inWork" work={work}>
       <p>The member rewrites its files to release free space. This increases its disk load until it finishes.</p>
     </FormDialog>
   )
@@ -70,7 +70,7 @@ export function Remove(member: ClusterMember) {
   const name = memberName(member)
   const work = () => removeMember(member).then(() => `Removed ${name}.`)
   return (
-    <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} work={work}>
+    <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} recheck="inWork" work={work}>
       <p>The member stops. It can only rejoin as a new member with an empty data directory.</p>
       {member.id === session().memberId && <Notice tone="warn">This member serves the page that you are using.</Notice>}
     </FormDialog>
@@ -81,7 +81,7 @@ export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
   const request = { action: 'DEACTIVATE', memberID: toDecimalId(memberId), alarm }
   const work = () => writeRepeatable(etcdOnce('maintenance/alarm', request)).then(() => `Disarmed ${alarm}.`)
   return (
-    <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} work={work}>
+    <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} recheck="inWork" work={work}>
       <p>
         {alarm === 'NOSPACE'
           ? 'By default, this alarm clears by itself once a compaction leaves a tenth of the space free. Disarm it after you have raised the quota or the memory limit. Without free space, it is raised again.'
@@ -99,7 +99,7 @@ export function CompareHashes({ role }: ClusterReplica) {
     throw new Error(`The data of the ${role} differs at revision ${hashes.revision}. Keep the clients on the primary.`)
   }
   return (
-    <FormDialog title={`Compare hashes with the ${role}`} action="Compare" work={work}>
+    <FormDialog title={`Compare hashes with the ${role}`} action="Compare" recheck="inWork" work={work}>
       <p>
         Both clusters read their whole database, which can take minutes. One member of the {role} pauses its writes
         meanwhile.
@@ -118,7 +118,7 @@ export function Compact({ revision }: { revision: number }) {
     return `Compacted up to revision ${fields('revision')}.`
   }
   return (
-    <FormDialog title="Compact the history" action="Compact" confirm="compact" work={work}>
+    <FormDialog title="Compact the history" action="Compact" confirm="compact" recheck="inWork" work={work}>
       <p>Earlier revisions can no longer be read, watched or restored. Current values are not affected.</p>
       <Field label="Oldest revision to keep" name="revision" type="number" initial={revision} required />
     </FormDialog>

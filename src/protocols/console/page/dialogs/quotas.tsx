@@ -97,7 +97,7 @@ export function NewQuota() {
     return <ChangeQuota quota={quota} entered={limits} />
   }
   return (
-    <FormDialog title="Set a quota" action="Save" work={work}>
+    <FormDialog title="Set a quota" action="Save" recheck="inWork" work={work}>
       <Field label="Prefix" name="prefix" placeholder="/tenant-a/" required />
       <LimitFields />
     </FormDialog>

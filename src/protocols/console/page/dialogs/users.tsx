@@ -61,7 +61,7 @@ export function AddUser() {
     return password === '' ? 'Added the user, without a password.' : 'Added the user.'
   }
   return (
-    <FormDialog title="New user" action="Add" work={work}>
+    <FormDialog title="New user" action="Add" recheck="inWork" work={work}>
       <Field label="Name" name="name" required />
       <PasswordFields required={false} />
       <p class="muted">
@@ -77,7 +77,7 @@ export function ChangePassword({ name }: { name: string }) {
     return 'Changed the password.'
   }
   return (
-    <FormDialog title={`New password for ${escapeName(name)}`} action="Change" work={work}>
+    <FormDialog title={`New password for ${escapeName(name)}`} action="Change" recheck="inWork" work={work}>
       <PasswordFields required />
     </FormDialog>
   )
@@ -90,7 +90,7 @@ export function DeleteUser({ name }: { name: string }) {
     return 'Deleted the user.'
   }
   return (
-    <FormDialog title="Delete the user" action="Delete" confirm={escapeName(name)} work={work}>
+    <FormDialog title="Delete the user" action="Delete" confirm={escapeName(name)} recheck="inWork" work={work}>
       <p>Clients that authenticate as this user lose access immediately.</p>
     </FormDialog>
   )
@@ -103,7 +103,7 @@ export function GrantRole({ user, roles }: { user: string; roles: readonly strin
     return 'Granted the role.'
   }
   return (
-    <FormDialog title={`Grant a role to ${escapeName(user)}`} action="Grant" work={work}>
+    <FormDialog title={`Grant a role to ${escapeName(user)}`} action="Grant" recheck="inWork" work={work}>
       <Select label="Role" name="role" options={Object.fromEntries(roles.map((role) => [role, escapeName(role)]))} />
     </FormDialog>
   )
@@ -120,6 +120,7 @@ export function RevokeRole({ name, role }: { name: string; role: string }) {
       title={`Revoke a role from ${escapeName(name)}`}
       action="Revoke"
       confirm={escapeName(role)}
+      recheck="inWork"
       work={work}
     />
   )
@@ -132,7 +133,7 @@ export function AddRole() {
     return 'Added the role.'
   }
   return (
-    <FormDialog title="New role" action="Add" work={work}>
+    <FormDialog title="New role" action="Add" recheck="inWork" work={work}>
       <Field label="Name" name="name" required />
     </FormDialog>
   )
@@ -144,7 +145,7 @@ export function DeleteRole({ role }: { role: string }) {
     return 'Deleted the role.'
   }
   return (
-    <FormDialog title="Delete the role" action="Delete" confirm={escapeName(role)} work={work}>
+    <FormDialog title="Delete the role" action="Delete" confirm={escapeName(role)} recheck="inWork" work={work}>
       <p>Every user who has this role loses its permissions.</p>
     </FormDialog>
   )
@@ -158,7 +159,7 @@ export function GrantPermission({ role }: { role: string }) {
     return 'Granted the permission.'
   }
   return (
-    <FormDialog title={`Grant a permission to ${escapeName(role)}`} action="Grant" work={work}>
+    <FormDialog title={`Grant a permission to ${escapeName(role)}`} action="Grant" recheck="inWork" work={work}>
       <Select label="Access" name="access" options={accesses} />
       <Field label="Key" name="key" placeholder="all keys" />
       <Checkbox name="prefix" initial>
@@ -175,7 +176,7 @@ export function RevokePermission({ role, permission }: { role: string; permissio
   const work = () =>
     writeAndConfirm('auth/role/revoke', { role, key, range_end }, isRevoked).then(() => 'Revoked the permission.')
   return (
-    <FormDialog title="Revoke the permission" action="Revoke" confirm={escapeName(role)} work={work}>
+    <FormDialog title="Revoke the permission" action="Revoke" confirm={escapeName(role)} recheck="inWork" work={work}>
       <PermissionText permission={permission} />
     </FormDialog>
   )

@@ -1,23 +1,27 @@
 /** The menu and the screen selected by the URL. */
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
-import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks'
+import { useErrorBoundary, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { escapeBytes, escapeName } from '../../../../operations/key-files/bytes.ts'
 import { parsePageUrl } from '../formats/page-url.ts'
 import { session } from '../server/requests.ts'
 import { loadStartSelection } from '../server/start-selection.ts'
+import { claimAddress } from '../server/user-change.ts'
 import { closeDialogOnNavigation } from '../ui/dialog.tsx'
-import { useLoad } from '../ui/load.tsx'
+import { reloadData, useLoad } from '../ui/load.tsx'
 import { Badge, Button, Empty, Failure } from '../ui/parts.tsx'
+import { StalenessNotice } from '../ui/staleness.tsx'
 import { Store, useStore } from '../ui/store.ts'
 import { onShortcut, showHelp } from './keyboard.tsx'
 import { Logout } from './login.tsx'
 import { screenStartUrl, screens, startSelectionStore } from './screens.ts'
 import { toggleTheme } from './theme.ts'
 
-const addressStore = new Store(parsePageUrl(location.hash))
+const navigations = new Store(0)
 addEventListener('hashchange', () => {
   closeDialogOnNavigation()
-  addressStore.set(parsePageUrl(location.hash))
+  claimAddress()
+  navigations.set(navigations.value + 1)
+  reloadData()
 })
 addEventListener('keydown', onShortcut)
 
@@ -58,13 +62,13 @@ function useHome(): Error | undefined {
   useLayoutEffect(() => {
     startSelectionStore.set(home)
     if (home !== undefined && /^#?\/?$/.test(location.hash)) location.replace(screenStartUrl('keys'))
-  }, [home])
+  }, [home?.key, home?.prefix])
   return error
 }
 
 export function Frame() {
   const homeError = useHome()
-  const address = useStore(addressStore)
+  const address = useMemo(() => parsePageUrl(location.hash), [useStore(navigations)])
   const screen = screens.find(({ name }) => name === address.screen)
   const main = useRef<HTMLElement>(null)
   const [error, clearError] = useErrorBoundary()
@@ -81,6 +85,7 @@ export function Frame() {
     <div class="frame">
       <Sidebar current={address.screen} />
       <main ref={main} class="stack" tabIndex={-1} aria-label={screen?.title}>
+        <StalenessNotice />
         {address.screen === 'keys' && address.path === '' && <Failure error={homeError} />}
         {error ? <Failure error={error} /> : screen && <screen.Screen {...address} />}
         {!screen && <Empty icon={Compass}>There is no screen “{address.screen}”. Choose one from the menu.</Empty>}

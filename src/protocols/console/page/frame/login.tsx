@@ -3,7 +3,8 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { routes } from '../../messages.ts'
 import { describeLoginError } from '../formats/remedies.ts'
-import { call, session, sessionStore } from '../server/requests.ts'
+import { call, session, setSession } from '../server/requests.ts'
+import { clearPage } from '../server/user-change.ts'
 import { Field, useSubmit } from '../ui/form.tsx'
 import { Failure } from '../ui/parts.tsx'
 
@@ -11,9 +12,12 @@ import { Failure } from '../ui/parts.tsx'
 export function Login() {
   const dialog = useRef<HTMLDialogElement>(null)
   const show = () => dialog.current?.showModal()
-  useLayoutEffect(show, [])
+  useLayoutEffect(() => {
+    show()
+    document.title = 'Keelson'
+  }, [])
   const { busy, error, onSubmit } = useSubmit(async (fields) => {
-    sessionStore.set(await call(routes.login, { name: fields('name'), password: fields('password') }))
+    setSession(await call(routes.login, { name: fields('name'), password: fields('password') }))
   })
   return (
     <dialog ref={dialog} class="login" aria-label="Log in" onClose={show}>
@@ -34,7 +38,7 @@ export function Login() {
 }
 
 export function Logout() {
-  const { error, onSubmit } = useSubmit(async () => sessionStore.set(await call(routes.logout)))
+  const { error, onSubmit } = useSubmit(() => call(routes.logout).then(clearPage))
   return (
     <form onSubmit={onSubmit}>
       <button type="submit" class="button quiet">

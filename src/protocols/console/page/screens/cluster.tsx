@@ -9,6 +9,7 @@ import { formatClock, formatCount, formatSeconds, formatSize } from '../formats/
 import { memberName, useCluster } from '../server/cluster.ts'
 import { seriesClass } from '../ui/chart.tsx'
 import { Badge, Card, Empty, Facts, Failure, Heading } from '../ui/parts.tsx'
+import { LiveBadge } from '../ui/staleness.tsx'
 import { Table } from '../ui/table.tsx'
 import { Charts } from './charts.tsx'
 import { Findings } from './findings.tsx'
@@ -22,6 +23,15 @@ const roleTones = { leader: 'good', follower: 'plain', learner: 'warn', unreacha
 export function Role({ member }: { member: ClusterMember }) {
   const role = describeRole(member)
   return <Badge tone={roleTones[role]}>{role}</Badge>
+}
+
+export function StreamBadge({ cluster, isConnected }: { cluster: ClusterUpdate; isConnected: boolean | undefined }) {
+  if (isConnected) return <LiveBadge />
+  return (
+    <Badge tone="bad">
+      <span class="dot" /> as of {formatClock(cluster.atMs)}, reconnecting
+    </Badge>
+  )
 }
 
 function statusCell(cell: (status: MemberStatus) => ComponentChildren) {
@@ -176,7 +186,7 @@ function Overview(cluster: ClusterUpdate) {
 
 /** The URL may select one member by its ID or name. */
 export function ClusterScreen({ path }: PageLocation) {
-  const { cluster, error } = useCluster()
+  const { cluster, isConnected, error } = useCluster()
   const member =
     path === '' ? undefined : cluster?.members.find(({ id, name }) => id === path || name === escapeBytes(path))
   const about = member ? `ID ${member.id} · ${member.peerUrls.join(', ')}` : cluster && `ID ${cluster.clusterId}`
@@ -184,11 +194,7 @@ export function ClusterScreen({ path }: PageLocation) {
     <>
       <Heading title={member ? `Member ${memberName(member)}` : 'Cluster'} about={about ?? 'Connecting…'}>
         {cluster && member && <MemberRemedies cluster={cluster} member={member} />}
-        {cluster && (
-          <Badge tone={error ? 'bad' : 'good'}>
-            <span class="dot" /> {error ? `as of ${formatClock(cluster.atMs)}, reconnecting` : 'live'}
-          </Badge>
-        )}
+        {cluster && <StreamBadge cluster={cluster} isConnected={isConnected} />}
       </Heading>
       <Failure error={error} />
       {cluster && path === '' && <Overview {...cluster} />}

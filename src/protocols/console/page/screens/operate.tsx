@@ -11,7 +11,7 @@ import { InlineCommand } from '../ui/commands.tsx'
 import { useSubmit } from '../ui/form.tsx'
 import { Badge, Card, Failure, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
-import { Role } from './cluster.tsx'
+import { Role, StreamBadge } from './cluster.tsx'
 
 function MemberActions({ cluster, member }: { cluster: ClusterUpdate; member: ClusterMember }) {
   return (
@@ -132,10 +132,12 @@ function Operations(cluster: ClusterUpdate) {
 }
 
 export function OperateScreen() {
-  const { cluster, error } = useCluster()
+  const { cluster, isConnected, error } = useCluster()
   return (
     <>
-      <Heading title="Operate" about="Leadership, membership, space and backups." />
+      <Heading title="Operate" about="Leadership, membership, space and backups.">
+        {cluster && <StreamBadge cluster={cluster} isConnected={isConnected} />}
+      </Heading>
       <Failure error={error} />
       {cluster && <Operations {...cluster} />}
     </>

@@ -1,5 +1,6 @@
 /** Users with their roles, and roles with their permissions. Users without the root role see only their own. */
 import { Plus, X } from 'lucide-preact'
+import { useLayoutEffect } from 'preact/hooks'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import type { Logins } from '../../messages.ts'
 import { DisableAuthentication, EnableAuthentication } from '../dialogs/authentication.tsx'
@@ -15,10 +16,11 @@ import {
   RevokePermission,
   RevokeRole,
 } from '../dialogs/users.tsx'
+import { authRevisionStore } from '../server/heartbeat.ts'
 import { session } from '../server/requests.ts'
 import { listPermissions, listRoles, listRolesOf, loadLogins, type Permission } from '../server/users.ts'
 import { DialogButton } from '../ui/action.tsx'
-import { Loaded, useLoad } from '../ui/load.tsx'
+import { Loaded, reloadData, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Heading } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
@@ -69,7 +71,7 @@ function PermissionsOf({ role }: { role: string }) {
 }
 
 function Users({ users, roles }: Lists) {
-  // The root role can be granted without being created. List it last so that the dialog does not preselect it.
+  // The root role can be granted without being created.
   const grantable = [...roles.filter((role) => role !== 'root'), 'root']
   const columns = {
     User: ({ name, hasPassword }: User) => (
@@ -102,7 +104,7 @@ function Users({ users, roles }: Lists) {
         </DialogButton>
       }
     >
-      <Table label="Users" rows={users} columns={columns} empty="There are no users." />
+      <Table label="Users" rows={users} rowKey={({ name }) => name} columns={columns} empty="There are no users." />
     </Card>
   )
 }
@@ -133,13 +135,17 @@ function Roles({ roles }: Lists) {
         </DialogButton>
       }
     >
-      <Table label="Roles" rows={roles} columns={columns} empty="There are no roles." />
+      <Table label="Roles" rows={roles} rowKey={(role) => role} columns={columns} empty="There are no roles." />
     </Card>
   )
 }
 
 export function UsersScreen() {
   const { authEnabled, admin } = session()
+  useLayoutEffect(() => {
+    authRevisionStore.listeners.add(reloadData)
+    return () => void authRevisionStore.listeners.delete(reloadData)
+  }, [])
   return (
     <>
       <Heading

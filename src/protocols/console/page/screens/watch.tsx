@@ -4,10 +4,13 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { buildPageUrl, type PageLocation, parseRevisionParam } from '../formats/page-url.ts'
 import { formatClock, formatQuantity } from '../formats/units.ts'
+import { stalenessStore } from '../server/heartbeat.ts'
 import { PrefixWatch, type SeenEvent } from '../server/watch.ts'
 import { Field, NavigationForm } from '../ui/form.tsx'
 import { useRefreshCount } from '../ui/load.tsx'
-import { Badge, Button, Card, Excerpt, Failure, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
+import { Button, Card, Excerpt, Failure, Heading, KeyLink, WriteBadge } from '../ui/parts.tsx'
+import { LiveBadge } from '../ui/staleness.tsx'
+import { useStore } from '../ui/store.ts'
 import { Table } from '../ui/table.tsx'
 
 /** The list is redrawn at this interval, regardless of how fast events arrive. */
@@ -37,14 +40,12 @@ function Events({ path, query }: PageLocation) {
       clearInterval(timer)
       controller.abort()
     }
-  }, [paused])
+  }, [paused, useRefreshCount()])
+  const isCurrent = useStore(stalenessStore) === undefined && watch.connected && !paused
+  const empty = isCurrent ? 'Nothing has changed yet.' : 'No events have been received.'
   const actions = (
     <>
-      {watch.connected && !paused && (
-        <Badge tone="good">
-          <span class="dot" /> live
-        </Badge>
-      )}
+      {watch.connected && !paused && <LiveBadge />}
       <Button icon={paused ? Play : Pause} onClick={() => setPaused(!paused)}>
         {paused ? 'Resume' : 'Pause'}
       </Button>
@@ -53,7 +54,7 @@ function Events({ path, query }: PageLocation) {
   return (
     <Card title={formatQuantity(watch.count, 'event')} actions={actions}>
       <Failure error={watch.error} />
-      <Table label="Events" rows={watch.events} columns={columns} empty="Nothing has changed yet." />
+      <Table label="Events" rows={watch.events} columns={columns} empty={empty} />
       {watch.count > watch.events.length && <p class="more muted">Only the newest {watch.events.length} are shown.</p>}
     </Card>
   )
@@ -71,7 +72,7 @@ export function WatchScreen(address: PageLocation) {
         <Field label="Prefix" name="path" initial={escapeBytes(path)} placeholder="all keys" />
         <Field label="From revision" name="rev" type="number" initial={query.get('rev')} placeholder="now" />
       </NavigationForm>
-      <Events key={JSON.stringify([path, String(query), useRefreshCount()])} {...address} />
+      <Events key={JSON.stringify([path, String(query)])} {...address} />
     </>
   )
 }

@@ -52,25 +52,28 @@ function useVisible(): boolean {
   return visible
 }
 
-/** While disconnected, `error` is set and `cluster` is the last known state. */
-export function useCluster(): { cluster?: ClusterUpdate; error?: Error } {
+/** While disconnected, `cluster` is the last known state. */
+export function useCluster(): { cluster?: ClusterUpdate; isConnected?: boolean; error?: Error } {
   const [state, setState] = useState({})
   const visible = useVisible()
   useEffect(() => {
     // Browsers allow six HTTP/1.1 connections per host, so streams in background tabs would block all other requests.
-    if (!visible) return undefined
+    if (!visible) {
+      setState((last) => ({ ...last, isConnected: false }))
+      return undefined
+    }
     const controller = new AbortController()
     const connect = async () => {
       let cluster: ClusterUpdate | undefined
       for await (const update of stream<ClusterUpdate>(routes.cluster, {}, controller.signal)) {
         cluster = withEarlierSamples(escapeStrings(update), cluster)
         lastMembers = cluster.members
-        setState({ cluster })
+        setState({ cluster, isConnected: true })
       }
     }
     const onLost = (error: Error) => {
       if (error.message === memberRemovedText) markServingMemberRemoved()
-      else setState((last) => ({ ...last, error }))
+      else setState((last) => ({ ...last, isConnected: false, error }))
     }
     // `keepConnected` reports failures to its callback and never rejects.
     void keepConnected(controller.signal, connect, onLost)

@@ -17,6 +17,8 @@ import { call, RequestFailure } from './requests.ts'
 
 /** The pauses between attempts. Together they outlast an election or the restart of a member. */
 const pausesMs = [250, 500, 1000, 2000, 4000, 4000, 4000]
+/** Each attempt at a silent member takes a whole timeout, so the attempts also stop after this time. */
+const retryMsMax = 20_000
 
 /** True if a write that failed with this error may have taken effect, or may still do so. */
 export function isOutcomeUnknown(error: unknown): boolean {
@@ -66,6 +68,7 @@ export async function writeOnce(
   { send, isInEffect, creates }: GuardedWrite,
   { signal, onWait }: WriteContext,
 ): Promise<boolean> {
+  let retryUntilMs: number | undefined
   for (let attempt = 0; ; attempt++) {
     try {
       const maySend = attempt === 0 || creates === undefined || (await isUntouched(creates))
@@ -74,7 +77,8 @@ export async function writeOnce(
     } catch (cause) {
       if (attempt === 0 && !isOutcomeUnknown(cause)) throw cause
       const reason = describeError((cause as Error).message)
-      const pauseMs = isOutcomeUnknown(cause) ? pausesMs[attempt] : undefined
+      retryUntilMs ??= Date.now() + retryMsMax
+      const pauseMs = isOutcomeUnknown(cause) && Date.now() < retryUntilMs ? pausesMs[attempt] : undefined
       if (pauseMs !== undefined) {
         onWait(`The write is not confirmed yet, so the console is finding out its outcome. ${reason}`)
         await new Promise((resolve) => setTimeout(resolve, pauseMs))

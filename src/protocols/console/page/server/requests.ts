@@ -1,8 +1,19 @@
 /** Requests to the member that serves the page, and the current session. */
 import { Code } from '../../../../rules/errors.ts'
-import { type ApiError, pageTokenHeader, routes, type Session, type StreamLine } from '../../messages.ts'
+import {
+  type ApiError,
+  type Heartbeat,
+  heartbeatMs,
+  pageTokenHeader,
+  requestIdHeader,
+  routes,
+  type Session,
+  type StreamLine,
+} from '../../messages.ts'
 import { attemptHeader } from '../../write-attempts.ts'
 import { Store } from '../ui/store.ts'
+import { OpenRequests, silentBeatsMax } from './open-requests.ts'
+import { admitUser } from './user-change.ts'
 
 export const sessionStore = new Store<Session | undefined>(undefined)
 
@@ -14,6 +25,11 @@ export function session(): Session {
 
 export function mustLogIn({ authEnabled, user }: Session): boolean {
   return authEnabled && user === undefined
+}
+
+/** Every session reaches the page through this function, so that no user gets another user's page. */
+export function setSession(next: Session): void {
+  if (mustLogIn(next) || admitUser(next.user ?? '')) sessionStore.set(next)
 }
 
 /** A failed request, with its gRPC code. A request that got no response from the member has the code `Unavailable`. */
@@ -31,65 +47,134 @@ export function isAbort(error: unknown): boolean {
   return error instanceof DOMException && error.name === 'AbortError'
 }
 
-function unreachable(cause: unknown): never {
-  if (isAbort(cause)) throw cause
-  throw new RequestFailure(Code.Unavailable, 'The member is not responding. Check that it is running and reachable.', {
-    cause,
-  })
+function notResponding(detail: string, options?: ErrorOptions): RequestFailure {
+  const message = `The member is not responding${detail}. Check that it is running and reachable.`
+  return new RequestFailure(Code.Unavailable, message, options)
 }
 
-async function checkResponse(response: Response): Promise<Response> {
-  if (response.ok) return response
-  if (!response.headers.get('content-type')?.includes('json')) {
-    // A proxy, such as `keelsonctl console`, responds with 502 if it loses the member.
-    const code = response.status >= 500 ? Code.Unavailable : Code.Unknown
-    throw new RequestFailure(
-      code,
-      `HTTP ${response.status}: ${(await response.text().catch(unreachable)).slice(0, 300)}`,
-    )
+function unreachable(cause: unknown): never {
+  throw isAbort(cause) || cause instanceof RequestFailure ? cause : notResponding('', { cause })
+}
+
+function randomId(): string {
+  return crypto.getRandomValues(new Uint32Array(4)).join('_')
+}
+
+const pageId = randomId()
+const silenceDetail = `: nothing has arrived for ${(silentBeatsMax * heartbeatMs) / 1000} seconds`
+
+export const openRequests = new OpenRequests()
+
+interface RequestOptions {
+  /** Without a body, the request is a GET. */
+  readonly body?: object
+  readonly headers?: Readonly<Record<string, string>>
+  readonly signal?: AbortSignal | undefined
+  /** True for the heartbeat and for streams, which do not wait behind other requests. */
+  readonly skipsQueue?: boolean
+}
+
+async function* readText({ body }: Response, onBytes: () => void): AsyncGenerator<string> {
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
+  while (reader !== undefined) {
+    const { done, value } = await reader.read().catch(unreachable)
+    if (done) return
+    onBytes()
+    yield value
   }
-  const body: ApiError | { error: ApiError } = await response.json().catch(unreachable)
+}
+
+async function joinText(parts: AsyncIterable<string>): Promise<string> {
+  let text = ''
+  for await (const part of parts) text += part
+  return text
+}
+
+function parseResponse<T>(text: string): T {
+  try {
+    return JSON.parse(text)
+  } catch (cause) {
+    // A proxy may have cut the response short.
+    return unreachable(cause)
+  }
+}
+
+function toFailure({ status, headers }: Response, text: string): RequestFailure {
+  if (!headers.get('content-type')?.includes('json')) {
+    // A proxy, such as `keelsonctl console`, responds with 502 if it loses the member.
+    return new RequestFailure(status >= 500 ? Code.Unavailable : Code.Unknown, `HTTP ${status}: ${text.slice(0, 300)}`)
+  }
+  const body = parseResponse<ApiError | { error: ApiError }>(text)
   const { code, message } = 'message' in body ? body : body.error
-  throw new RequestFailure(code, message)
+  return new RequestFailure(code, message)
+}
+
+/** The page's only `fetch`. Yields the response's text as it arrives, and fails if the request falls silent. */
+async function* send(route: string, { body, headers, signal, skipsQueue }: RequestOptions): AsyncGenerator<string> {
+  const ending = new AbortController()
+  const open = openRequests.open({
+    isLimited: !skipsQueue,
+    onTimeout: () => ending.abort(notResponding(silenceDetail)),
+  })
+  try {
+    await open.turn
+    const response = await fetch(route, {
+      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      headers: { ...headers, [requestIdHeader]: `${pageId}-${open.number}` },
+      // Otherwise a browser sends equal GET requests one after another.
+      cache: 'no-store',
+      signal: signal ? AbortSignal.any([signal, ending.signal]) : ending.signal,
+    }).catch(unreachable)
+    open.noteProgress()
+    const text = readText(response, open.noteProgress)
+    if (!response.ok) throw toFailure(response, await joinText(text))
+    yield* text
+  } finally {
+    open.close()
+    ending.abort()
+  }
 }
 
 export async function loadSession(): Promise<void> {
-  const response = await fetch(routes.session).then(checkResponse, unreachable)
-  sessionStore.set(await response.json())
+  setSession(parseResponse(await joinText(send(routes.session, {}))))
 }
 
-async function post(route: string, request: object, signal: AbortSignal | null, extraHeaders = {}): Promise<Response> {
-  const send = () => {
-    const headers = { 'content-type': 'application/json', [pageTokenHeader]: session().pageToken, ...extraHeaders }
-    return fetch(route, { method: 'POST', headers, body: JSON.stringify(request), signal }).catch(unreachable)
+export async function fetchHeartbeat(): Promise<Heartbeat> {
+  return parseResponse(await joinText(send(`${routes.session}?peek`, { skipsQueue: true })))
+}
+
+async function* post(route: string, options: RequestOptions): AsyncGenerator<string> {
+  const sendAs = ({ pageToken }: Session) => {
+    const headers = { 'content-type': 'application/json', [pageTokenHeader]: pageToken, ...options.headers }
+    return send(route, { ...options, headers })
   }
-  const { pageToken, user } = session()
-  const response = await send()
-  if (response.status !== 401) return checkResponse(response)
-  // A restarted member has a new page token. The rejected request had no effect, so it is safe to retry.
-  await loadSession()
-  return checkResponse(session().pageToken !== pageToken && session().user === user ? await send() : response)
+  const first = session()
+  try {
+    yield* sendAs(first)
+  } catch (error) {
+    if (!(error instanceof RequestFailure && error.code === Code.Unauthenticated)) throw error
+    // A restarted member has a new page token. The rejected request had no effect, so it is safe to retry.
+    await loadSession()
+    if (session().pageToken === first.pageToken || session().user !== first.user) throw error
+    yield* sendAs(session())
+  }
 }
 
 export async function call<T>(route: string, request: object = {}, signal?: AbortSignal): Promise<T> {
-  return (await post(route, request, signal ?? null)).json().catch(unreachable)
+  return parseResponse(await joinText(post(route, { body: request, signal })))
 }
 
 /** Like `call`, but fails with `Unavailable` if the browser resends the request. */
 export async function callOnce<T>(route: string, request: object): Promise<T> {
-  const id = crypto.getRandomValues(new Uint32Array(4)).join('-')
-  return (await post(route, request, null, { [attemptHeader]: id })).json().catch(unreachable)
+  return parseResponse(await joinText(post(route, { body: request, headers: { [attemptHeader]: randomId() } })))
 }
 
 export async function* stream<T>(route: string, request: object, signal: AbortSignal): AsyncGenerator<T> {
-  const reader = (await post(route, request, signal)).body?.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
-  while (reader !== undefined) {
-    const { done, value } = await reader.read().catch(unreachable)
-    if (done) return
-    const lines = (rest + value).split('\n')
+  for await (const part of post(route, { body: request, signal, skipsQueue: true })) {
+    const lines = (rest + part).split('\n')
     rest = lines.pop() ?? ''
-    for (const text of lines) {
+    for (const text of lines.filter((each) => each !== '')) {
       const line: StreamLine<T> = JSON.parse(text)
       if ('error' in line) throw new Error(line.error.message)
       yield line.result

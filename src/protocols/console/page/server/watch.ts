@@ -50,13 +50,10 @@ export class PrefixWatch {
    * stored in `error`.
    */
   run(controller: AbortController): Promise<void> {
+    this.connected = false
     const connect = async () => {
       const create_request = { ...toKeyRange({ key: this.#prefix, prefix: true }), start_revision: this.#nextRevision }
-      for await (const response of stream<WatchResponse>(
-        `${routes.gateway}watch`,
-        { create_request },
-        controller.signal,
-      )) {
+      for await (const response of stream<WatchResponse>(routes.watch, { create_request }, controller.signal)) {
         if (response.canceled) {
           const compacted = `Events before revision ${response.compact_revision} are compacted. Watch from there or later.`
           this.#onLost(new Error(response.compact_revision ? compacted : response.cancel_reason))

@@ -3,12 +3,15 @@
  *
  * A dialog belongs to the address at which it was opened, so navigation closes it. If closing would lose something,
  * the page asks first. A draft is never stored in the browser, because values can be secrets.
+ *
+ * A dialog can stay open for hours, so one that changes something must say how its reason is checked again when it is confirmed.
  */
 import { CircleAlert, CircleCheck, X } from 'lucide-preact'
 import { type ComponentChildren, Fragment, type VNode } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { describeError } from '../formats/errors.ts'
 import { isAbort } from '../server/requests.ts'
+import { isPageClearing } from '../server/user-change.ts'
 import { type FormValues, useSubmit } from './form.tsx'
 import { refresh } from './load.tsx'
 import { Button, type ChildrenProps, Failure } from './parts.tsx'
@@ -29,7 +32,7 @@ let toastTimer: ReturnType<typeof setTimeout> | undefined
 let opened = 0
 
 addEventListener('beforeunload', (event) => {
-  if (current.value?.question !== undefined) event.preventDefault()
+  if (current.value?.question !== undefined && !isPageClearing()) event.preventDefault()
 })
 
 /** Replaces any open dialog. */
@@ -115,14 +118,29 @@ export function Dialog({ title, wide = false, closeQuestion, children }: DialogP
  */
 export type DialogWork = (fields: FormValues, closed: AbortSignal) => Promise<string | VNode | undefined>
 
+/**
+ * Runs when the dialog is confirmed, and resolves to a sentence if the reason for the action has ended. The action then does not
+ * run. `inWork` declares that the work makes the check itself, or that the member rejects the write without its reason.
+ */
+export type Recheck = (() => Promise<string | undefined>) | 'inWork'
+
+type Effect =
+  /** The work changes nothing, so closing the dialog just cancels it. */
+  { readonly onlyReads: true; readonly recheck?: never } | { readonly onlyReads?: never; readonly recheck: Recheck }
+
+/** @throws Error if the reason has ended, or cannot be checked */
+export async function requireReason(recheck: Recheck | undefined): Promise<void> {
+  if (typeof recheck !== 'function') return
+  const objection = await recheck().catch((error: Error) => describeError(error.message))
+  if (objection !== undefined) throw new Error(`Nothing was changed. ${objection}`)
+}
+
 interface FormDialogProps extends DialogProps {
   /** The submit button's text. Without it, there is nothing to submit. */
   readonly action: string | undefined
   /** For destructive actions: the name that the user must type to confirm. */
   readonly confirm?: string | undefined
   readonly work: DialogWork
-  /** True if the work changes nothing, so that closing the dialog just cancels it. */
-  readonly onlyReads?: boolean
   /** What the user is confirming. If it changes, the name must be typed again. */
   readonly subject?: unknown
   /** Shown above the button, like an error, where it is always in view. */
@@ -139,11 +157,12 @@ export function FormDialog({
   confirm,
   work,
   onlyReads,
+  recheck,
   subject,
   status,
   children,
   ...dialog
-}: FormDialogProps) {
+}: FormDialogProps & Effect) {
   const [typed, setTyped] = useState('')
   useLayoutEffect(() => setTyped(''), [subject])
   const closing = useMemo(() => new AbortController(), [])
@@ -151,6 +170,8 @@ export function FormDialog({
   const { busy, error, onSubmit } = useSubmit(async (fields) => {
     const { signal } = closing
     try {
+      await requireReason(recheck)
+      signal.throwIfAborted()
       const outcome = await work(fields, signal)
       if (typeof outcome === 'string') showToast(outcome)
       if (signal.aborted || outcome === undefined) return

@@ -1,6 +1,7 @@
 /** Loads data for a component, and handles waiting, errors, cancellation and reloading. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { stalenessStore } from '../server/heartbeat.ts'
 import { Failure } from './parts.tsx'
 import { Store, useStore } from './store.ts'
 
@@ -10,6 +11,16 @@ export interface Load<T> {
 }
 
 const generation = new Store(0)
+const reloads = new Store(0)
+
+/** Repeats every `useLoad`. Unlike `refresh`, this leaves searches and watches running. */
+export function reloadData(): void {
+  reloads.set(reloads.value + 1)
+}
+
+stalenessStore.listeners.add((staleness) => {
+  if (staleness === undefined) reloadData()
+})
 
 /** Reloads all data on the screen. */
 export function refresh(): void {
@@ -48,7 +59,7 @@ export function useLoad<T>(
     }
     start()
     return () => controller.abort()
-  }, [inputsKey, useRefreshCount()])
+  }, [inputsKey, useRefreshCount(), useStore(reloads)])
   return state.inputsKey === inputsKey ? state : {}
 }
 

@@ -1,7 +1,7 @@
 /** A dialog that shows what an action will do, and then does exactly that. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type DialogWork, FormDialog } from './dialog.tsx'
+import { type DialogWork, FormDialog, requireReason } from './dialog.tsx'
 import { Button, Failure } from './parts.tsx'
 
 export interface PreviewView {
@@ -91,9 +91,39 @@ export function PreviewDialog<T>({ title, wide, load, inputs, initial, children 
       confirm={view?.confirm}
       subject={state.request}
       status={isLoading ? <p class="loading">Loading…</p> : (failure ?? view?.status)}
+      recheck="inWork"
       work={work}
     >
       {view?.body}
     </FormDialog>
+  )
+}
+
+interface CheckedDialogProps<T> extends Pick<PreviewDialogProps<T>, 'title' | 'load' | 'children'> {
+  /** Names what was loaded, such as "The role". */
+  readonly subject: string
+  /** By default, the two states must be equal as JSON. */
+  readonly isSame?: (shown: T, current: T) => boolean
+}
+
+function isSameJson(shown: unknown, current: unknown): boolean {
+  return JSON.stringify(shown) === JSON.stringify(current)
+}
+
+/** For a write that cannot be made conditional. Loads the preview again on confirmation, and acts only if it has not changed. */
+export function CheckedDialog<T>({ title, subject, load, isSame = isSameJson, children }: CheckedDialogProps<T>) {
+  const guard = (shown: T): PreviewView => {
+    const view = children(shown)
+    const objection = `${subject} has changed since it was shown. Check it again.`
+    const work: DialogWork = async (fields, closed) => {
+      await requireReason(async () => (isSame(shown, await load(closed)) ? undefined : objection))
+      return view.work(fields, closed)
+    }
+    return { ...view, work }
+  }
+  return (
+    <PreviewDialog title={title} load={load}>
+      {guard}
+    </PreviewDialog>
   )
 }
