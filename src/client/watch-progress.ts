@@ -11,6 +11,10 @@ const pauseTicksMax = 120
 /** The watch id of the response to a progress request. */
 const wholeStream = -1
 
+export function isRequestedProgress({ watchId, events }: WatchResponse): boolean {
+  return events.length === 0 && watchId === wholeStream
+}
+
 /** The progress requests of one watch stream. */
 export class WatchProgress implements Disposable {
   readonly #send: () => void
@@ -34,10 +38,10 @@ export class WatchProgress implements Disposable {
   }
 
   /** Records a response. Returns false if it is a notification that the caller has not asked for. */
-  receive({ watchId, events }: WatchResponse): boolean {
+  receive(response: WatchResponse): boolean {
     this.#quietTicks = 0
     this.#pauseTicks = firstPauseTicks
-    if (events.length > 0 || watchId !== wholeStream) return true
+    if (!isRequestedProgress(response)) return true
     this.#isCallerWaiting = false
     return !this.#isHiding
   }

@@ -14,7 +14,7 @@ import { rejectedTokensMax } from './login.ts'
 import { type OutageOptions, outageRules } from './outages.ts'
 import { retryDelayMs } from './retry.ts'
 import type { OpenStream, Transport } from './transport.ts'
-import { WatchProgress } from './watch-progress.ts'
+import { isRequestedProgress, WatchProgress } from './watch-progress.ts'
 
 export interface WatchOptions extends RangeOptions, OutageOptions {
   /** The first revision to deliver. 0 means the one after the current revision. */
@@ -67,6 +67,8 @@ export interface WireBatch {
   readonly header: Header
   /** True for the response to the create request, which has no events and is repeated after each reconnect. */
   readonly created: boolean
+  /** True for the response to a progress request. The member may have sent any other notification before the request. */
+  readonly isRequestedProgress: boolean
   readonly events: readonly Event[]
 }
 
@@ -239,7 +241,12 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
         else this.#nextRevision ||= header.revision + 1
         if (!isWanted) continue
         progress.isReading = false
-        yield { header, created, events: this.#prefix.events(events) }
+        yield {
+          header,
+          created,
+          isRequestedProgress: isRequestedProgress(response),
+          events: this.#prefix.events(events),
+        }
         progress.isReading = true
       }
     } catch (error) {

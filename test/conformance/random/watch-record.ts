@@ -16,14 +16,21 @@ const barrier = { requestUnion: { case: 'createRequest', value: { key: 'b', rang
 type WatchCall = grpc.ClientDuplexStream<unknown, WatchResponse>
 
 interface Message {
-  readonly requestUnion?: { readonly case: string; readonly value: { readonly startRevision?: number } }
+  readonly requestUnion?: {
+    readonly case: string
+    readonly value: { readonly startRevision?: number; readonly progressNotify?: boolean }
+  }
 }
 
 export class WatchRecord {
   readonly #stream: WatchCall
   readonly #told: Record<string, unknown[]> = {}
-  #creates = 0
+  /** The option `progress_notify` of each create request. */
+  readonly #creates: boolean[] = []
   #created = 0
+  /** The watchers with that option. After a progress request, Keelson notifies them of new revisions for a while. */
+  readonly #notified = new Set<number>()
+  #hasRequestedProgress = false
   #ended = false
 
   constructor(client: TestClient, token: string | undefined) {
@@ -50,14 +57,15 @@ export class WatchRecord {
   async send(message: unknown, revision: number): Promise<void> {
     const { requestUnion } = message as Message
     this.#stream.write(message)
-    if (requestUnion?.case === 'createRequest') this.#creates++
+    this.#hasRequestedProgress ||= requestUnion?.case === 'progressRequest'
+    if (requestUnion?.case === 'createRequest') this.#creates.push(requestUnion.value.progressNotify === true)
     else {
       this.#stream.write(barrier)
-      this.#creates++
+      this.#creates.push(false)
     }
     await eventually(
       'a watch request gets a response',
-      () => this.#ended || this.#created >= this.#creates || undefined,
+      () => this.#ended || this.#created >= this.#creates.length || undefined,
       20_000,
     )
     const startRevision = requestUnion?.value.startRevision ?? 0
@@ -66,7 +74,11 @@ export class WatchRecord {
 
   #onMessage({ header, watchId, created, canceled, compactRevision, cancelReason, events }: WatchResponse): void {
     const revision = header?.revision
-    if (created) this.#created++
+    if (created) {
+      const hasProgressNotify = this.#creates[this.#created++]
+      if (hasProgressNotify) this.#notified.add(watchId)
+      else this.#notified.delete(watchId)
+    }
     if (created || canceled) {
       this.#note(created && canceled ? 'refused' : watchId, {
         revision,
@@ -75,7 +87,9 @@ export class WatchRecord {
         compactRevision,
         cancelReason,
       })
-    } else if (events.length === 0) this.#note(watchId === -1 ? 'progress' : watchId, { progress: revision })
+    } else if (events.length === 0 && watchId === -1) this.#note('progress', { progress: revision })
+    else if (events.length === 0 && !(this.#hasRequestedProgress && this.#notified.has(watchId)))
+      this.#note(watchId, { progress: revision })
     for (const event of events) this.#note(watchId, event)
   }
 

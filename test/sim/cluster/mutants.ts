@@ -189,6 +189,13 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
       'if (!BROKEN && !watcher.canReportProgress(revision)) return',
     ),
   ],
+  'early-progress-before-events': [
+    patch(
+      'state/mvcc/watch/watch-stream.ts',
+      'this.#full || !watcher.canReportProgress(revision)) continue\n      this.#sendProgress(watcher, revision)\n      sent++',
+      'this.#full || (!BROKEN && !watcher.canReportProgress(revision))) continue; this.#sendProgress(watcher, revision); sent++',
+    ),
+  ],
   'cancel-ignored': [
     patch('protocols/api/services/watch.ts', 'this.#watches.cancel(', 'BROKEN || this.#watches.cancel('),
   ],

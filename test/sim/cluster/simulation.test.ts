@@ -50,6 +50,7 @@ const milestones: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'quota usage compared': runs('quotas'),
   'rights withdrawn': runs('rights'),
   'progress requests answered': runs('informer'),
+  'early progress notifications': runs('informer'),
   fragments: runs('informer', 'transactions'),
   'answers in parts': runs('lists', 'transactions'),
   'compactions under an alarm': (plan) => plan.profile.config.quotaBackendBytes !== -1 && has(plan, 'flood'),

@@ -8,7 +8,7 @@
 import { stallTimeoutsMs } from '../../api/calls/service.ts'
 import { PingPolicy } from '../ping-policy.ts'
 import { Backlog } from './backlog.ts'
-import { FloodLimiter, floodCostMicros } from './flood-limiter.ts'
+import { createFloodLimiter, floodCostMicros } from './flood-limiter.ts'
 import { FrameReader } from './frame-reader.ts'
 import { ErrorCode, Flag, FrameType, readUint31, Setting, uint31Max } from './frames.ts'
 import type { HeaderField } from './header-field.ts'
@@ -52,7 +52,7 @@ export class Connection {
   readonly #streams = new StreamTable<Stream>()
   readonly #frames: FrameReader
   readonly #headers: HeaderReader
-  readonly #floodLimiter = new FloodLimiter()
+  readonly #floodLimiter = createFloodLimiter()
   readonly #stalls = new StallMonitor(() => this.sender.ping(stallPing, false))
   readonly #pings: PingPolicy
   /** Streams that we reset. Frames that the client had already sent on them are not errors. */

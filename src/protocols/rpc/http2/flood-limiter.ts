@@ -7,6 +7,7 @@
  * CPU time against a token bucket, and reading pauses while the bucket is empty. This limits an attack to a fifth of a
  * CPU.
  */
+import { TokenBucket } from '../../../base/token-bucket.ts'
 
 /** Approximate costs in microseconds. A request that is started and dropped costs as much as one that completes. */
 export const floodCostMicros = {
@@ -29,15 +30,7 @@ export const allowanceMicros = 1_000_000
 /** The allowance regained per millisecond. */
 export const refillMicrosPerMs = 200
 
-export class FloodLimiter {
-  #spentMicros = 0
-  #sinceMs = 0
-
-  /** Charges a cost. Returns the milliseconds for which reading must pause, which is usually 0. */
-  spend(micros: number, nowMs: number): number {
-    const refilledMicros = (nowMs - this.#sinceMs) * refillMicrosPerMs
-    this.#spentMicros = Math.max(0, this.#spentMicros - refilledMicros) + micros
-    this.#sinceMs = nowMs
-    return Math.max(0, this.#spentMicros - allowanceMicros) / refillMicrosPerMs
-  }
+/** The budget of one connection. Reading must pause for as long as it is overdrawn. */
+export function createFloodLimiter(): TokenBucket {
+  return new TokenBucket(allowanceMicros, refillMicrosPerMs)
 }

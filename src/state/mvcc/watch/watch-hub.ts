@@ -90,6 +90,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
   readonly #behind: UnsyncedWatchers
   readonly #rounds: WatchRounds
   readonly #streams = new Set<HubStream>()
+  readonly #awaitingRevision = new Set<HubStream>()
   #pending: RevisionChanges[] = []
   /** Set while the first pending batch is being published incrementally. */
   #incrementalPublish: Promise<void> | undefined = undefined
@@ -133,7 +134,10 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
    * revision is sent incrementally, yielding to the event loop, and later revisions wait for it.
    */
   flush(): void {
-    if (this.#pending.length === 0 || this.#incrementalPublish !== undefined) return
+    if (this.#pending.length > 0 && this.#incrementalPublish === undefined) this.#publish()
+  }
+
+  #publish(): void {
     const long = this.#pending.findIndex(({ changes }) => changes.length > changesPerYield)
     const batches = this.#pending.splice(0, long < 0 ? this.#pending.length : long)
     this.#beginFlush()
@@ -143,6 +147,13 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     this.#closeOpenBatches()
     for (const { unpin } of batches) unpin?.()
     if (long >= 0) this.#incrementalPublish = this.#publishIncrementally()
+    else if (this.#awaitingRevision.size > 0) this.#wakeAwaitingStreams()
+  }
+
+  #wakeAwaitingStreams(): void {
+    const streams = [...this.#awaitingRevision]
+    this.#awaitingRevision.clear()
+    for (const stream of streams) stream.onPublished()
   }
 
   /** Stops the hub. Watchers that are behind receive no more events, and large messages are abandoned. */
@@ -247,6 +258,10 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
     return this.#rounds.serveNow(stream)
   }
 
+  awaitRevision(stream: HubStream): void {
+    this.#awaitingRevision.add(stream)
+  }
+
   countBlocked(change: number): void {
     this.#blocked += change
     assertCount('blocked watchers', this.#blocked)
@@ -270,6 +285,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
 
   forget(stream: HubStream): void {
     this.#streams.delete(stream)
+    this.#awaitingRevision.delete(stream)
   }
 
   /**
@@ -295,7 +311,7 @@ export class WatchHub implements WatchStreamHost, ChangeListener {
       return
     }
     this.#incrementalPublish = undefined
-    this.flush()
+    this.#publish()
   }
 
   #beginFlush(): void {

@@ -103,6 +103,12 @@ export class Watcher {
     return this.canReportProgress(publishedRevision) ? publishedRevision : this.next - 1
   }
 
+  /** Records a progress notification for `revision`. */
+  noteProgress(revision: number): void {
+    this.resumeRevision = Math.max(this.resumeRevision, revision)
+    this.next = Math.max(this.next, revision + 1)
+  }
+
   /** True if the change passes the watcher's filters. */
   wants(change: Change): boolean {
     return (this.#flags & (change.deleted ? WatchFlag.noDelete : WatchFlag.noPut)) === 0

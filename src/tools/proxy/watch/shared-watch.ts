@@ -17,7 +17,7 @@ import { keyToBytes } from '../../../base/bytes.ts'
 import { WatchCanceled } from '../../../client/errors.ts'
 import type { Header } from '../../../client/header.ts'
 import type { Transport } from '../../../client/transport.ts'
-import { Watch } from '../../../client/watch.ts'
+import { Watch, type WireBatch } from '../../../client/watch.ts'
 import { Event, type EventInit } from '../../../generated/mvccpb/kv.ts'
 import type { Timer, Timers } from '../../../protocols/api/calls/service.ts'
 
@@ -179,10 +179,10 @@ export class SharedWatch {
     })
     this.#watch = watch
     // `wire` yields the raw batches, including the response that confirms the creation of the watch.
-    for await (const { header, created, events } of watch.wire()) {
+    for await (const batch of watch.wire()) {
       if (this.#ended) return
-      if (created) this.#onCreated(header.revision)
-      else this.#onBatch(header, events)
+      if (batch.created) this.#onCreated(batch.header.revision)
+      else this.#onBatch(batch)
     }
   }
 
@@ -191,14 +191,14 @@ export class SharedWatch {
     if (!this.#isCaughtUp || this.#progressRequests.size > 0) this.#requestProgress()
   }
 
-  #onBatch(header: Header, events: readonly Event[]): void {
+  #onBatch({ header, events, isRequestedProgress }: WireBatch): void {
     // A batch holds whole revisions, so the next revision follows that of the last event.
     this.#nextRevision = Math.max(this.#nextRevision, (events.at(-1)?.kv?.modRevision ?? header.revision) + 1)
     const batch = { header, events: this.#prepareEvents(events), nextRevision: this.#nextRevision }
     if (events.length > 0) this.#ports.onShared(this.#watchers.size - 1)
     for (const watcher of [...this.#watchers]) watcher.onBatch(batch)
-    if (events.length === 0) {
-      this.#isCaughtUp = true
+    if (events.length === 0) this.#isCaughtUp = true
+    if (isRequestedProgress) {
       this.#timer?.cancel()
       this.#timer = undefined
       const requests = this.#progressRequests

@@ -279,6 +279,19 @@ test('a progress request gets no response while a watcher waits for a future rev
   assert.equal((await waiting.next()).header?.revision, 2)
 })
 
+test('a notification that the member has sent by itself is no response to a progress request', async () => {
+  await using member = await FakeMember.start()
+  using proxy = proxyOf(member)
+  const client = proxy.open()
+  client.create({ key: 'k' })
+  await client.next()
+  await member.until(() => member.watches.size === 1)
+  member.put('other')
+  for (const { call } of member.watches) call.write({ header: { revision: 1 } })
+  client.send(WatchRequest.create({ requestUnion: { case: 'progressRequest', value: {} } }))
+  assert.equal((await client.next()).header?.revision, 2)
+})
+
 test('progress requests to a lagging member get a single response once it catches up', async () => {
   await using member = await FakeMember.start()
   using proxy = proxyOf(member)

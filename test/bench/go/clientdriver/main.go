@@ -75,6 +75,8 @@ func (c command) run(ctx context.Context) error {
 	case "progress-watch":
 		// A stream of its own, because it could not move together with the quiet watches.
 		return c.watch(clientv3.NewWatcher(client).Watch(ctx, c.Key, clientv3.WithProgressNotify()), true)
+	case "busy-watch":
+		return c.busyWatch(ctx, client)
 	case "lease", "lock", "election":
 		return c.runInSession(ctx, client)
 	}

@@ -26,7 +26,7 @@ export const libraries: readonly Library[] = [
     command: [goProgram('clientdriver')],
     connections,
     isRoundRobin: true,
-    watches: ['watch', 'leader-watch', 'progress-watch'],
+    watches: ['watch', 'leader-watch', 'progress-watch', 'busy-watch'],
     waiters: ['lock', 'election'],
   },
   {

@@ -5,8 +5,11 @@
 
 export type Connection = 'one' | 'all' | 'service'
 export type CallKind = 'put' | 'get' | 'serializable-get'
-/** Runs until the library gives up the watch. Only `progress-watch` requests progress notifications. */
-export type WatchKind = 'watch' | 'leader-watch' | 'progress-watch'
+/**
+ * Runs until the library gives up the watch. Only `progress-watch` and `busy-watch` request progress notifications.
+ * `busy-watch` also writes to its range, and fails if it loses or repeats one of those events.
+ */
+export type WatchKind = 'watch' | 'leader-watch' | 'progress-watch' | 'busy-watch'
 /**
  * Runs until the lock or the leadership is acquired. `lock` and `election` are the library's own queues, and the services are the server's.
  * `key-lock` has no queue: it waits until it can create the key `/locks/KEY`.

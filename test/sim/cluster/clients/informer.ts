@@ -19,6 +19,7 @@ interface Watch {
   readonly rangeEnd: string
   readonly prevKv: boolean
   readonly filters: FilterType[]
+  readonly progressNotify: boolean
   /** All events up to this revision have been seen. If undefined, the watch starts at the member's current revision. */
   revision: number | undefined
 }
@@ -42,6 +43,7 @@ class Session {
   readonly #asked: [id: number, Watch, canceledBefore: readonly number[]][] = []
   readonly #canceled: number[] = []
   readonly #created = new Map<number, Watch>()
+  readonly #notifiedMs = new Map<Watch, number>()
   #fragments: Event[] = []
   #lastId = 0
 
@@ -77,6 +79,7 @@ class Session {
       ...drawRange(this.#client),
       prevKv: random.chance(0.5),
       filters: random.pick([[], [], [FilterType.NOPUT], [FilterType.NODELETE]]),
+      progressNotify: random.chance(0.5),
       revision: random.chance(0.3) ? undefined : Math.max(world.firstRevision, world.revision + random.between(-30, 3)),
     }
   }
@@ -87,8 +90,8 @@ class Session {
     const watchId = ++this.#lastId
     this.#watches.add(watch)
     this.#asked.push([watchId, watch, this.#canceled.splice(0)])
-    const how = { fragment: random.chance(0.5), progressNotify: random.chance(0.5) }
-    return { case: 'createRequest', value: { ...what, ...how, watchId, startRevision: revision + 1 } }
+    const fragment = random.chance(0.5)
+    return { case: 'createRequest', value: { ...what, fragment, watchId, startRevision: revision + 1 } }
   }
 
   #cancel(watchId: number, watch: Watch): Request {
@@ -115,7 +118,19 @@ class Session {
     } else if (fragment) {
       runLog.count('fragments')
       this.#fragments.push(...events)
-    } else this.#advance(watch, events.at(-1)?.kv?.modRevision ?? revision, [...this.#fragments.splice(0), ...events])
+    } else {
+      if (events.length === 0) this.#onNotified(watch)
+      this.#advance(watch, events.at(-1)?.kv?.modRevision ?? revision, [...this.#fragments.splice(0), ...events])
+    }
+  }
+
+  #onNotified(watch: Watch): void {
+    if (!watch.progressNotify) this.#fail(`gets a progress notification for ${watch.key} without having asked for them`)
+    const { nowMs, runLog } = this.#client.world
+    // Periodic notifications are a second apart.
+    if (nowMs - (this.#notifiedMs.get(watch) ?? Number.NEGATIVE_INFINITY) < 100)
+      runLog.count('early progress notifications')
+    this.#notifiedMs.set(watch, nowMs)
   }
 
   #onCreated({ header, watchId, canceled }: WatchResponse): void {
