@@ -8,6 +8,8 @@ import { etcdMissing } from '../../support/etcd-process.ts'
 import { buildGenerators, type Flags, type Overload } from '../../support/load-generators.ts'
 import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
+import { apiServerPods } from './api-server-pods.ts'
+import { apiServerReads } from './api-server-reads.ts'
 import { ceiling } from './ceiling.ts'
 import { everyday, everydayInCgroups } from './everyday.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
@@ -43,6 +45,10 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   ceiling    the leader's main-thread time per renewal on three members, with 64 and 1,000 in flight
   api-server the same members under a real kube-apiserver (npm run tools -- kubernetes), whose 32 clients update
              Leases and 5 KB ConfigMaps
+  api-server-reads
+             its consistent reads: lists of 20 resources during 400 writes a second, and one client's gets
+  api-server-pods
+             8,000 pods of 30 KB through it: creates, updates, and its start on them
   cost       one member's CPU time per lease renewal: by default, with the audit log of writes, and with 1,000 quotas,
              each next to the other server's default
   tracing-1, tracing-3
@@ -122,6 +128,8 @@ const workloads: Readonly<Record<string, Workload>> = {
   'leases-1': { run: (name, plan) => compare(name, plan, (run) => leases(run, 1, watchFlags)) },
   ceiling: { run: (name, plan) => compare(name, plan, ceiling) },
   'api-server': { run: (name, plan) => compare(name, plan, apiServerWrites) },
+  'api-server-reads': { run: (name, plan) => compare(name, plan, apiServerReads) },
+  'api-server-pods': { run: (name, plan) => compare(name, plan, apiServerPods) },
   cost: { run: (name, plan) => compareRequestCost(name, plan, featureCosts) },
   'tracing-1': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(1)) },
   'tracing-3': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(3)) },
