@@ -391,6 +391,23 @@ export const mutants: readonly Mutant[] = [
     'a pin at the compact revision blocks': ['pinned < revision', 'pinned <= revision'],
     'a late pin is not notified': ['queueMicrotask(() => this.#notify(revision + 1))', 'void 0'],
   }),
+  ...mutate('protocols/api/calls/early-progress.ts', {
+    'early notifications never end': ['nowMs > (this.#untilMs.get(stream) ?? 0)', 'false'],
+    'early notifications have no rate limit': ['pauseMs > 0', 'false'],
+  }),
+  ...mutate(
+    'state/mvcc/watch/watch-stream.ts',
+    {
+      'an early notification has the revision of an event': [' && revision >= watcher.next', ''],
+      'an early notification does not follow a round': ['    this.onPublished()\n', ''],
+    },
+    'src/protocols/api/calls/early-progress.test.ts',
+  ),
+  ...mutate(
+    'tools/proxy/watch/shared-watch.ts',
+    { 'any notification responds to a request': ['if (isRequestedProgress)', 'if (events.length === 0)'] },
+    'src/tools/proxy/watch/watch-call.test.ts',
+  ),
   ...mutate('state/mvcc/watch/unsynced-watchers.ts', {
     'a slice keeps its pin': ['unpin()', ''],
     'a watcher at the compact revision is canceled': [

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support/fakes/api.ts'
-import { putOf, TestStore } from '../../../../test/support/fixtures/store.ts'
+import { putOf, TestStore, yieldToLoop } from '../../../../test/support/fixtures/store.ts'
 import { WatchRequest, type WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
-import { hubOf, settle } from '../../../state/mvcc/watch/watch.fixture.ts'
+import { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
 import { reportedWatchersMax } from '../../../state/mvcc/watch/watch-stream.ts'
 import { watchHandlers } from '../services/watch.ts'
 import { earlyProgressMs, notificationsAtOnce, notificationsPerSecond } from './early-progress.ts'
 
 async function start() {
   const testStore = await TestStore.open()
-  const hub = hubOf(testStore)
+  const hub = new WatchHub(testStore.store, { fragmentBytes: 1_000_000, onFailure: assert.ifError })
   const timers = new FakeTimers()
   const handlers = watchHandlers(fakeMemberPort({ openWatch: (sink) => hub.open(sink) }), timers)
   const put = (key: string) => {
@@ -34,6 +34,10 @@ async function start() {
     return { take, requestProgress }
   }
   return { timers, put, open }
+}
+
+async function settle() {
+  for (let turn = 0; turn < 60; turn++) await yieldToLoop()
 }
 
 const pods = { key: 'pods', progressNotify: true }
