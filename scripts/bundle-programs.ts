@@ -7,8 +7,8 @@
  * scripts of their own, because loading the server's twice would add a tenth to a start. A subprogram gets the modules that it has in
  * common with `keelson` from there, so a process has one instance of each module. It follows that a process may load only one subprogram.
  *
- * An installation from npm may have no cache, and V8 then parses a whole script. There, everything that `keelsonctl` imports only
- * dynamically is a subprogram too, which the common commands never load.
+ * An installation from npm may have no cache, and V8 then parses a whole script. There, everything that the commands of `keelsonctl`
+ * import only dynamically is a subprogram too, which the common commands never load.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,8 +25,10 @@ interface Script {
 
 interface Program extends Script {
   readonly subprograms: readonly { readonly name: string; readonly entries: readonly string[] }[]
-  /** The name of the subprogram for everything that the program imports only dynamically. */
+  /** The name of the subprogram for everything that the program and its commands import only dynamically. */
   readonly lazyPart?: string
+  /** The module that imports the program's commands on demand. They belong to the first script. */
+  readonly commandTable?: string
 }
 
 interface BundleContext {
@@ -47,7 +49,13 @@ const programs: readonly Program[] = [
       { name: 'keelson-proxy', entries: ['tools/proxy-programs/run-proxy.js'] },
     ],
   },
-  { name: 'keelsonctl', entry: 'cli/run-keelsonctl.js', subprograms: [], lazyPart: 'keelsonctl-more' },
+  {
+    name: 'keelsonctl',
+    entry: 'cli/run-keelsonctl.js',
+    subprograms: [],
+    lazyPart: 'keelsonctl-more',
+    commandTable: 'tools/keelsonctl/program.js',
+  },
 ]
 const threads: readonly Script[] = [
   { name: 'bulk-thread', entry: 'server/member/bulk/thread.js' },
@@ -144,10 +152,10 @@ function buildStub(keys: readonly string[], getters: string): string {
   return keys.map(exportOf).join('')
 }
 
-/** Returns the modules that a program evaluates at its start, and the other modules that those import dynamically. */
+/** Returns the modules that a program evaluates at its start, and the other modules that those or its commands import dynamically. */
 async function traceImports(
   { build }: BundleContext,
-  { entry }: Script,
+  { entry, commandTable }: Program,
 ): Promise<{ eager: Set<string>; lazyEntries: string[] }> {
   const options: Esbuild.BuildOptions = {
     entryPoints: [`./${entry}`],
@@ -161,10 +169,15 @@ async function traceImports(
     (inputs[file] ?? assert.fail(`esbuild has not read ${file}`)).imports
       .filter((each) => each.kind === kind && !each.external)
       .map(({ path }) => path)
-  const eager = new Set([entry])
-  for (const file of eager) for (const imported of importsOf(file, 'import-statement')) eager.add(imported)
-  const dynamic = new Set([...eager].flatMap((file) => importsOf(file, 'dynamic-import')))
-  return { eager, lazyEntries: [...dynamic].filter((file) => !eager.has(file)) }
+  const withStaticImports = (roots: readonly string[]): Set<string> => {
+    const files = new Set(roots)
+    for (const file of files) for (const imported of importsOf(file, 'import-statement')) files.add(imported)
+    return files
+  }
+  const commands = commandTable === undefined ? [] : importsOf(commandTable, 'dynamic-import')
+  const common = withStaticImports([entry, ...commands])
+  const dynamic = new Set([...common].flatMap((file) => importsOf(file, 'dynamic-import')))
+  return { eager: withStaticImports([entry]), lazyEntries: [...dynamic].filter((file) => !common.has(file)) }
 }
 
 /**

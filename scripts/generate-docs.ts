@@ -4,6 +4,7 @@ import { metricsPage, metricsPagePath } from '../src/platform/telemetry/metrics-
 import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { referencePage } from '../src/tools/keelsonctl/help/reference-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
+import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
 import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
@@ -12,7 +13,7 @@ import { programsPage } from './programs-page.ts'
 const reference = new URL('../docs/reference/', import.meta.url)
 
 writeFileSync(new URL('configuration.md', reference), configurationPage())
-writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(program))
+writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(await loadCommands(program)))
 writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
 const keelsonctlPage = new URL('../guides/keelsonctl.md', reference)

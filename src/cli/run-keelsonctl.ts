@@ -5,7 +5,8 @@ import { invokedName } from '../platform/process/process-name.ts'
 import { requireUtf8Arguments } from '../platform/process/require-utf8.ts'
 import { openStandardOutput } from '../platform/process/standard-output.ts'
 import { kubectlPlugin, program } from '../tools/keelsonctl/program.ts'
-import { type Program, runProgram } from '../tools/keelsonctl/shared/program.ts'
+import { type LazyProgram, listCommandNames } from '../tools/keelsonctl/shared/lazy-program.ts'
+import { runProgram } from '../tools/keelsonctl/shared/program.ts'
 
 interface Invocation {
   readonly isKubectlPlugin: boolean
@@ -41,7 +42,7 @@ export async function runKeelsonctl({ isKubectlPlugin, saveCodeCache }: Invocati
 }
 
 /** Each command calls other functions, and a failure calls fewer. The name contains no argument, which could be a secret. */
-function nameWorkload({ sections }: Program, words: readonly string[], exitCode: number): string {
-  const names = new Set(sections.flatMap(({ entries }) => entries.map(({ name }) => name)))
+function nameWorkload(invoked: LazyProgram, words: readonly string[], exitCode: number): string {
+  const names = new Set(listCommandNames(invoked))
   return `${words.find((word) => names.has(word)) ?? 'help'} ${exitCode}`
 }

@@ -12,6 +12,7 @@ import { parseCommandLine } from '../../src/server/config/command-line.ts'
 import { parseControllerArgs } from '../../src/server/config/controller-config.ts'
 import { checkInitialCluster } from '../../src/server/config/initial-cluster.ts'
 import { program } from '../../src/tools/keelsonctl/program.ts'
+import { loadCommands } from '../../src/tools/keelsonctl/shared/lazy-program.ts'
 import { findCommand } from '../../src/tools/keelsonctl/shared/program.ts'
 import { at, goldenFolder, type Manifest, manifestsFile, parseManifests, root } from '../support/kubernetes/chart.ts'
 import { grantedPermissions, requiredPermissions } from '../support/kubernetes/permissions.ts'
@@ -246,11 +247,11 @@ for (const [file, manifests] of rendered) {
     if (url.startsWith('https:')) assert.ok(made || peerTls.caFile !== '')
   })
 
-  test(`${file}: keelsonctl accepts the CronJobs' commands`, () => {
+  test(`${file}: keelsonctl accepts the CronJobs' commands`, async () => {
     for (const { of, spec } of podsOf(manifests.filter(({ kind }) => kind === 'CronJob'))) {
       const [name, ...words] = spec.containers[0]?.command ?? []
       assert.equal(name, 'keelsonctl')
-      const asked = findCommand(program, words)
+      const asked = findCommand(await loadCommands(program), words)
       assert.ok(asked.kind === 'command')
       const { values, args } = parseFlags(asked.words, asked.command.flags)
       if (of.endsWith('-defrag')) {

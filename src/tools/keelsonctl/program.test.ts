@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { Failure } from '../../platform/command-line/failure.ts'
 import { parseFlags } from '../../platform/command-line/flags.ts'
 import { referencePage } from './help/reference-page.ts'
-import { program } from './program.ts'
+import { program as lazyProgram } from './program.ts'
 import { globalFlags } from './shared/global-flags.ts'
-import { commandHelp, findCommand, formatHelp, optionsHelp } from './shared/program.ts'
+import { type LazyProgram, listCommandNames, loadCommands } from './shared/lazy-program.ts'
+import { commandHelp, findCommand, formatHelp, optionsHelp, runProgram } from './shared/program.ts'
+
+const program = await loadCommands(lazyProgram)
 
 function helpText(...words: string[]): string {
   const asked = findCommand(program, words)
@@ -62,6 +66,40 @@ for (const { name, words, command, rest } of rows) {
     const asked = findCommand(program, words)
     assert.ok(asked.kind === 'command')
     assert.deepEqual([asked.command.name, asked.words], [command, rest])
+  })
+}
+
+test('program: each command is listed under its own name', () => {
+  const names = program.sections.flatMap(({ entries }) => entries.map(({ name }) => name))
+  assert.deepEqual(listCommandNames(lazyProgram), names)
+})
+
+/** Runs a command line with `--help`, and returns the commands that it has loaded and its output. */
+async function traceLoads(line: string): Promise<{ loaded: string[]; output: string }> {
+  const loaded: string[] = []
+  const sections: LazyProgram['sections'] = lazyProgram.sections.map(({ title, loaders }) => {
+    const traced = Object.entries(loaders).map(([name, load]) => [name, () => load().finally(() => loaded.push(name))])
+    return { title, loaders: Object.fromEntries(traced) }
+  })
+  const stdout = new PassThrough({ encoding: 'utf8' })
+  const streams = { stdin: new PassThrough(), stdout, stderr: stdout }
+  await runProgram({ ...lazyProgram, sections }, [...line.split(' '), '--help'], {}, streams)
+  return { loaded, output: stdout.read() }
+}
+
+for (const [line, only] of [
+  ['get put', 'get'],
+  ['--user put --hex --endpoints=a:1 -w json get k', 'get'],
+  ['lease grant', 'lease'],
+  ['--name get snapshot restore', undefined],
+  ['compact', undefined],
+  ['memb li', undefined],
+  ['-- get', undefined],
+] as const) {
+  test(`program: "${line}" loads ${only ?? 'every command'}, and finds the same command as with all loaded`, async () => {
+    const { loaded, output } = await traceLoads(line)
+    assert.deepEqual(loaded.toSorted(), only === undefined ? listCommandNames(lazyProgram).toSorted() : [only])
+    assert.equal(output, formatHelp(program, line.split(' ')))
   })
 }
 

@@ -10,6 +10,7 @@ import { text } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { dataNames } from '../../../src/server/member/data-files.ts'
 import { program } from '../../../src/tools/keelsonctl/program.ts'
+import { loadCommands } from '../../../src/tools/keelsonctl/shared/lazy-program.ts'
 import { findCommand, runProgram } from '../../../src/tools/keelsonctl/shared/program.ts'
 import { startCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -136,12 +137,13 @@ const needOtherSetUp = {
   Kubernetes: ['backup', 'backups', 'cleanup', 'k8s status', 'restore', 'set-aside'],
 }
 
-test('every command has a row, or a reason to have none', () => {
+test('every command has a row, or a reason to have none', async () => {
+  const loaded = await loadCommands(program)
   const lines = [...rows.map(({ line }) => line), ...printNoResult, ...Object.values(needOtherSetUp).flat()]
   const listed = new Set(
-    lines.map((line) => findCommand(program, line.split(' '))).map((each) => each.kind === 'command' && each.command),
+    lines.map((line) => findCommand(loaded, line.split(' '))).map((each) => each.kind === 'command' && each.command),
   )
-  const missing = program.sections
+  const missing = loaded.sections
     .flatMap(({ entries }) => entries)
     .flatMap((entry) => ('run' in entry ? [entry] : entry.commands))
     .filter((command) => !listed.has(command))

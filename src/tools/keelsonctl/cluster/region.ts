@@ -6,7 +6,7 @@ import { badArguments, ExitCode, Failure } from '../../../platform/command-line/
 import { text } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
 import { Code } from '../../../rules/errors.ts'
-import { command } from '../shared/command.ts'
+import { command, type Group } from '../shared/command.ts'
 import { getRegionLag, getRegionLeaderName, memberName } from '../shared/regions.ts'
 import type { Session } from '../shared/session.ts'
 import { readPeerUrl } from './member.ts'
@@ -89,7 +89,11 @@ const remove = command({
   },
 })
 
-export const regionCommands = [add, list, promote, remove]
+export const region: Group = {
+  name: 'region',
+  summary: 'Manages the regions of a cluster that runs with --enable-c-raft',
+  commands: [add, list, promote, remove],
+}
 
 function parseRegionName(session: Session, [name, ...more]: readonly string[]): string {
   session.rejectFormats('fields', 'protobuf', 'table')

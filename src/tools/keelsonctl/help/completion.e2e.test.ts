@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, type TestContext, test } from 'node:test'
 import { program } from '../program.ts'
+import { loadCommands } from '../shared/lazy-program.ts'
 import { bashCompletion } from './completion-bash.ts'
 import { fishCompletion } from './completion-fish.ts'
 import { collectCompletionWords } from './completion-words.ts'
@@ -26,7 +27,7 @@ const rows = [
   { name: 'nothing for a key', words: ['get', 'le'], want: [] },
 ]
 
-const scripts = collectCompletionWords(program)
+const scripts = collectCompletionWords(await loadCommands(program))
 let folder = ''
 before(() => {
   folder = mkdtempSync(join(tmpdir(), 'keelson-completion-'))

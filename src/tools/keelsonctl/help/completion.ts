@@ -3,6 +3,7 @@
 import { ExitCode } from '../../../platform/command-line/failure.ts'
 import { UsageFailure } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
+import { loadCommands } from '../shared/lazy-program.ts'
 import { bashCompletion } from './completion-bash.ts'
 import { fishCompletion } from './completion-fish.ts'
 import { collectCompletionWords } from './completion-words.ts'
@@ -29,8 +30,7 @@ export const completion = command({
     if (!Object.hasOwn(scripts, shell)) {
       throw new UsageFailure(ExitCode.Error, `invalid argument "${shell}" for "${program.name} completion"`)
     }
-    await session.outVerbatim(
-      scripts[shell as keyof typeof scripts](program.name.replace(' ', '-'), collectCompletionWords(program)),
-    )
+    const words = collectCompletionWords(await loadCommands(program))
+    await session.outVerbatim(scripts[shell as keyof typeof scripts](program.name.replace(' ', '-'), words))
   },
 })

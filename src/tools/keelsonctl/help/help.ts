@@ -1,6 +1,7 @@
 /** The commands that describe `keelsonctl` itself: `help`, `options` and `version`. */
 import { keelsonVersion, serverVersion } from '../../../server/config/version.ts'
 import { command } from '../shared/command.ts'
+import { loadCommands } from '../shared/lazy-program.ts'
 import { formatHelp, optionsHelp } from '../shared/program.ts'
 
 export const help = command({
@@ -8,7 +9,7 @@ export const help = command({
   usage: 'help [command]',
   summary: 'Explains a command and its flags',
   async run({ program, session, args }) {
-    await session.outVerbatim(formatHelp(program, args))
+    await session.outVerbatim(formatHelp(await loadCommands(program), args))
   },
 })
 

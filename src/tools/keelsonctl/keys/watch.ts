@@ -87,7 +87,7 @@ async function printEvents(session: Session, watching: Watch, program: readonly 
   try {
     for await (const batch of watching) {
       await session.print(watchReport(batch, session.globals.hex))
-      for (const event of batch.events) await runProgram(session, program, batch, event)
+      for (const event of batch.events) await runForEvent(session, program, batch, event)
     }
   } catch (error) {
     if (!(error instanceof WatchCanceled)) throw error
@@ -99,7 +99,7 @@ async function printEvents(session: Session, watching: Watch, program: readonly 
   }
 }
 
-async function runProgram(
+async function runForEvent(
   session: Session,
   words: readonly string[],
   { header }: WatchBatch,

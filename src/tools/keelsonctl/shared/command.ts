@@ -1,11 +1,11 @@
 /** The definition of a command: its name, arguments, flags, help and implementation. */
 import type { FlagSpecs, FlagValues } from '../../../platform/command-line/flags.ts'
-import type { Program } from './program.ts'
+import type { LazyProgram } from './lazy-program.ts'
 import type { Session } from './session.ts'
 
 export interface Invocation<F extends FlagSpecs> {
   /** All commands, for `help` and `completion`. */
-  readonly program: Program
+  readonly program: LazyProgram
   readonly session: Session
   readonly flags: FlagValues<F>
   readonly args: readonly string[]

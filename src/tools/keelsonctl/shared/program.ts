@@ -26,6 +26,7 @@ import {
   globalFlags,
   kubernetesFlags,
 } from './global-flags.ts'
+import { type LazyProgram, listCommandNames, loadCommands } from './lazy-program.ts'
 import { memberListAdvice } from './member-argument.ts'
 import { Session, type Streams, write } from './session.ts'
 import { adviseOnTimeout } from './timeout-advice.ts'
@@ -49,11 +50,12 @@ const helpFlag = { help: bool('show this help', false, 'h') }
 
 /** Runs a command line and returns the exit code. */
 export async function runProgram(
-  program: Program,
+  lazyProgram: LazyProgram,
   words: readonly string[],
   environment: NodeJS.ProcessEnv,
   streams: Streams = process,
 ): Promise<number> {
+  const program = await loadCommands(lazyProgram, selectCommands(lazyProgram, words))
   let found: Command | undefined
   let debug = false
   let started: Session | undefined
@@ -86,11 +88,28 @@ export async function runProgram(
     await using session = new Session(flags, environment, streams)
     started = session
     const { values, args, dashAt, given } = parsed
-    await found.run({ program, session, flags: values as never, args, dashAt, given })
+    await found.run({ program: lazyProgram, session, flags: values as never, args, dashAt, given })
     return 0
   } catch (error) {
     return reportFailure(program, found, error, { debug, environment, stderr: streams.stderr, session: started })
   }
+}
+
+/**
+ * Returns the names of the commands that `findCommand` needs for a command line. One is enough if the line names it in full, after
+ * global flags only. Help, abbreviations, aliases, suggestions and a command's own flag before its name depend on all commands.
+ */
+function selectCommands(program: LazyProgram, words: readonly string[]): string[] {
+  const names = listCommandNames(program)
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] ?? ''
+    if (!word.startsWith('-')) return names.includes(word) ? [word] : names
+    if (word.includes('=')) continue
+    const global = findFlag(word, globalFlags)
+    if (global === undefined) return names
+    if (global.typeName !== '') at++
+  }
+  return names
 }
 
 interface FailureOutput {
