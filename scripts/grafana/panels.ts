@@ -1,15 +1,25 @@
 /**
  * The dashboard's panels, ordered from top to bottom as an on-call engineer needs them: the overview, members, client
- * requests, write latency, peer traffic, storage and process. The rows of optional features follow, collapsed.
+ * requests, the heaviest clients, write latency, peer traffic, storage and process. The rows of optional features follow, collapsed.
  *
  * `queries` holds pairs of a PromQL expression and its legend. `queries.ts` expands selectors such as `$members`, and gives a
  * query whose legend has `{{member}}` one series for each member. Such a query must keep the labels of `target`.
  */
 import { membersAndRoles, overview } from './overview.ts'
 import { cluster, nameByTarget, ofActiveController, ofComponent, p99, rate, target } from './queries.ts'
-import type { Row } from './types.ts'
+import type { Panel, Row } from './types.ts'
 
 const yesNo = { 0: { text: 'no', color: 'transparent' }, 1: { text: 'yes', color: 'blue' } }
+
+/** @param metric a total of the last ten seconds */
+function heaviestClients(title: string, metric: string, unit: string): Panel {
+  return {
+    title,
+    unit,
+    text: 'One heavy client also slows the disks and the other clients. `keelsonctl doctor` names it and its prefix, and `keelsonctl clients` shows more. With authentication, only the port of `--listen-metrics-urls` has these metrics.',
+    queries: [[`topk(5, sum by (client, kind) (${metric}{$members}) > 0) / 10`, '{{client}} {{kind}}s']],
+  }
+}
 
 export const rows: readonly Row[] = [
   overview,
@@ -80,6 +90,14 @@ export const rows: readonly Row[] = [
           [rate('etcd_network_client_grpc_sent_bytes_total'), '{{member}} out'],
         ],
       },
+    ],
+  },
+  {
+    title: 'Heaviest clients',
+    panels: [
+      heaviestClients('Requests by client', 'keelson_top_client_requests_count', 'reqps'),
+      heaviestClients('Bytes by client', 'keelson_top_client_traffic_bytes', 'Bps'),
+      heaviestClients('Scanned keys by client', 'keelson_top_client_scanned_keys_count', 'cps'),
     ],
   },
   {

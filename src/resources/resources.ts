@@ -12,8 +12,11 @@ export class Resources {
   readonly scheduler: WorkScheduler
   readonly inputTurns: InputTurns
   readonly memory: MemoryPool
-  /** Called as a client's read visits keys of the index, so that a read also counts if it never finishes. */
-  onScanned: ((client: Client, keys: number) => void) | undefined
+  /**
+   * Called as a client's read visits keys of the index, so that a read also counts if it never finishes. `request` names
+   * the keys, and `span` is that of a traced call.
+   */
+  onScanned: ((client: Client, keys: number, request: unknown, span: object | undefined) => void) | undefined
 
   /** @param soon runs a callback in the next event loop iteration */
   constructor(soon: (next: () => void) => void) {

@@ -225,10 +225,13 @@ test('an operator finishes five incident tasks in the console', {
 
   await task('one client overloads the cluster: it is found, stopped, and later allowed back', async () => {
     await using batch = logIn('batch')
-    await using flood = repeat(() => Promise.all(Array.from({ length: 8 }, (_, i) => batch.kv.put(`/jobs/${i}`, 'x'))))
+    await using flood = repeat(() =>
+      Promise.all(Array.from({ length: 8 }, (_, i) => batch.kv.put(`/jobs/${i < 5 ? 'hot' : i}`, 'x'))),
+    )
     await follow('Load by client')
     const heaviest = page.locator('tbody tr').first().filter({ hasText: 'user:batch' })
     await tab.sees('/jobs/', heaviest.locator('[data-column=Writes]'))
+    await tab.sees(/hot key\s+\/jobs\/hot/, heaviest.locator('[data-column=Writes]'))
     await tab.sees(/\d to m2/, heaviest)
     await tab.inspect('task-overload-clients')
     await tab.click('Block', tab.row('user:batch'))
@@ -236,6 +239,7 @@ test('an operator finishes five incident tasks in the console', {
     await tab.confirm('Block', 'user:batch')
     await tab.sees(/blocked for \d+ min/, tab.row('user:batch'))
     await eventually('the client is rejected', () => flood.failures.find(({ message }) => /blocked/.test(message)))
+    await tab.sees('requests/s rejected', tab.row('user:batch'))
     await root.kv.put('/others', 'are served')
     await tab.click('Unblock', tab.row('user:batch'))
     await tab.finish('Unblock')

@@ -195,7 +195,7 @@ export function fromJsonMissingMember(json: unknown, depth = 0): MissingMember {
 }
 
 export interface ClientListRequest {
-  /** The number of clients to return. 0 means 100, and the maximum is 1000. */
+  /** The number of clients to return. 0 means 100, and the maximum is 1000. Blocked clients are returned beyond this limit. */
   readonly limit: number
 }
 
@@ -293,11 +293,14 @@ export interface ClientListResponse {
   readonly header: ResponseHeader | undefined
   /** Sorted by `load`, the heaviest first. */
   readonly clients: readonly ClientInfo[]
-  /** True if there are more clients than `limit`. */
+  /** True if clients were omitted because of `limit`. */
   readonly more: boolean
   readonly missingMembers: readonly MissingMember[]
   /** The period that `Traffic` and `load` cover: ten seconds. */
   readonly windowSeconds: number
+  /** Set only between members: the load of the omitted clients, and the part of it that their writes cause. */
+  readonly omittedLoad: number
+  readonly omittedWriteLoad: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -307,6 +310,8 @@ export interface ClientListResponseInit {
   readonly more?: boolean | undefined
   readonly missingMembers?: readonly MissingMemberInit[] | undefined
   readonly windowSeconds?: number | undefined
+  readonly omittedLoad?: number | undefined
+  readonly omittedWriteLoad?: number | undefined
 }
 
 export const ClientListResponse: Codec<ClientListResponse, ClientListResponseInit> = {
@@ -360,6 +365,12 @@ export function sizeClientListResponse(m: ClientListResponseInit): number {
   if (m.windowSeconds !== undefined && m.windowSeconds !== 0) {
     bytes += 1 + sizeUint32(m.windowSeconds)
   }
+  if (m.omittedLoad !== undefined && m.omittedLoad !== 0) {
+    bytes += 1 + sizeNumber(m.omittedLoad)
+  }
+  if (m.omittedWriteLoad !== undefined && m.omittedWriteLoad !== 0) {
+    bytes += 1 + sizeNumber(m.omittedWriteLoad)
+  }
   return bytes
 }
 
@@ -392,6 +403,14 @@ export function writeClientListResponse(m: ClientListResponseInit, buffer: Buffe
     buffer[at++] = 40
     at = writeUint32(buffer, at, m.windowSeconds)
   }
+  if (m.omittedLoad !== undefined && m.omittedLoad !== 0) {
+    buffer[at++] = 48
+    at = writeNumber(buffer, at, m.omittedLoad)
+  }
+  if (m.omittedWriteLoad !== undefined && m.omittedWriteLoad !== 0) {
+    buffer[at++] = 56
+    at = writeNumber(buffer, at, m.omittedWriteLoad)
+  }
   return at
 }
 
@@ -401,6 +420,8 @@ const fieldsOfClientListResponse: FieldNames = {
   3: 'more',
   4: 'missing_members',
   5: 'window_seconds',
+  6: 'omitted_load',
+  7: 'omitted_write_load',
 }
 
 export function readClientListResponse(r: Reader): ClientListResponse {
@@ -409,6 +430,8 @@ export function readClientListResponse(r: Reader): ClientListResponse {
   let more: boolean = false
   const missingMembers: MissingMember[] = []
   let windowSeconds: number = 0
+  let omittedLoad: number = 0
+  let omittedWriteLoad: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -437,11 +460,17 @@ export function readClientListResponse(r: Reader): ClientListResponse {
       case 40:
         windowSeconds = r.uint32()
         break
+      case 48:
+        omittedLoad = r.int64Number()
+        break
+      case 56:
+        omittedWriteLoad = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.clients.ClientListResponse', fieldsOfClientListResponse)
     }
   }
-  return { header, clients, more, missingMembers, windowSeconds }
+  return { header, clients, more, missingMembers, windowSeconds, omittedLoad, omittedWriteLoad }
 }
 
 export function createClientListResponse(init?: ClientListResponseInit): ClientListResponse {
@@ -451,6 +480,8 @@ export function createClientListResponse(init?: ClientListResponseInit): ClientL
     more: init?.more ?? false,
     missingMembers: init?.missingMembers?.map((item) => createMissingMember(item)) ?? [],
     windowSeconds: init?.windowSeconds ?? 0,
+    omittedLoad: init?.omittedLoad ?? 0,
+    omittedWriteLoad: init?.omittedWriteLoad ?? 0,
   }
 }
 
@@ -463,6 +494,9 @@ export function toJsonClientListResponse(m: ClientListResponseInit, lists: Lists
   if (m.missingMembers !== undefined && m.missingMembers.length > 0)
     json['missing_members'] = lists(m.missingMembers, (item) => toJsonMissingMember(item, lists))
   if (m.windowSeconds !== undefined && m.windowSeconds !== 0) json['window_seconds'] = m.windowSeconds
+  if (m.omittedLoad !== undefined && m.omittedLoad !== 0) json['omitted_load'] = String(m.omittedLoad)
+  if (m.omittedWriteLoad !== undefined && m.omittedWriteLoad !== 0)
+    json['omitted_write_load'] = String(m.omittedWriteLoad)
   return json
 }
 
@@ -483,6 +517,14 @@ export function fromJsonClientListResponse(json: unknown, depth = 0): ClientList
     windowSeconds: fromUint32(
       pick(from, 'window_seconds', 'windowSeconds'),
       'keelson.clients.ClientListResponse.window_seconds',
+    ),
+    omittedLoad: fromInt64Number(
+      pick(from, 'omitted_load', 'omittedLoad'),
+      'keelson.clients.ClientListResponse.omitted_load',
+    ),
+    omittedWriteLoad: fromInt64Number(
+      pick(from, 'omitted_write_load', 'omittedWriteLoad'),
+      'keelson.clients.ClientListResponse.omitted_write_load',
     ),
   }
 }
@@ -518,6 +560,10 @@ export interface ClientInfo {
    * or joined since the block, or have missed it.
    */
   readonly notBlockedOn: readonly string[]
+  /** The requests that a block has rejected in the last `window_seconds`. They count neither as reads or writes nor as load. */
+  readonly rejectedRequests: number
+  /** The client's part of the load of each member that it affects. */
+  readonly memberLoads: readonly MemberLoad[]
 }
 
 /** To be encoded: what is missing has its default. */
@@ -536,6 +582,8 @@ export interface ClientInfoInit {
   readonly blockedSeconds?: number | undefined
   readonly memoryBytes?: number | undefined
   readonly notBlockedOn?: readonly string[] | undefined
+  readonly rejectedRequests?: number | undefined
+  readonly memberLoads?: readonly MemberLoadInit[] | undefined
 }
 
 export const ClientInfo: Codec<ClientInfo, ClientInfoInit> = {
@@ -622,6 +670,14 @@ export function sizeClientInfo(m: ClientInfoInit): number {
       bytes += 1 + sizeUtf8(item)
     }
   }
+  if (m.rejectedRequests !== undefined && m.rejectedRequests !== 0) {
+    bytes += 1 + sizeNumber(m.rejectedRequests)
+  }
+  if (m.memberLoads !== undefined) {
+    for (const item of m.memberLoads) {
+      bytes += 2 + keep(reserve(), sizeMemberLoad(item))
+    }
+  }
   return bytes
 }
 
@@ -695,6 +751,18 @@ export function writeClientInfo(m: ClientInfoInit, buffer: Buffer, start: number
       at = writeUtf8(buffer, at, item)
     }
   }
+  if (m.rejectedRequests !== undefined && m.rejectedRequests !== 0) {
+    buffer[at++] = 120
+    at = writeNumber(buffer, at, m.rejectedRequests)
+  }
+  if (m.memberLoads !== undefined) {
+    for (const item of m.memberLoads) {
+      buffer[at++] = 130
+      buffer[at++] = 1
+      at = writeKept(buffer, at)
+      at = writeMemberLoad(item, buffer, at)
+    }
+  }
   return at
 }
 
@@ -713,6 +781,8 @@ const fieldsOfClientInfo: FieldNames = {
   12: 'blocked_seconds',
   13: 'memory_bytes',
   14: 'not_blocked_on',
+  15: 'rejected_requests',
+  16: 'member_loads',
 }
 
 export function readClientInfo(r: Reader): ClientInfo {
@@ -730,6 +800,8 @@ export function readClientInfo(r: Reader): ClientInfo {
   let blockedSeconds: number = 0
   let memoryBytes: number = 0
   const notBlockedOn: string[] = []
+  let rejectedRequests: number = 0
+  const memberLoads: MemberLoad[] = []
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -782,6 +854,15 @@ export function readClientInfo(r: Reader): ClientInfo {
       case 114:
         notBlockedOn.push(r.utf8())
         break
+      case 120:
+        rejectedRequests = r.int64Number()
+        break
+      case 130: {
+        const outer = r.enter()
+        memberLoads.push(readMemberLoad(r))
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.clients.ClientInfo', fieldsOfClientInfo)
     }
@@ -801,6 +882,8 @@ export function readClientInfo(r: Reader): ClientInfo {
     blockedSeconds,
     memoryBytes,
     notBlockedOn,
+    rejectedRequests,
+    memberLoads,
   }
 }
 
@@ -820,6 +903,8 @@ export function createClientInfo(init?: ClientInfoInit): ClientInfo {
     blockedSeconds: init?.blockedSeconds ?? 0,
     memoryBytes: init?.memoryBytes ?? 0,
     notBlockedOn: [...(init?.notBlockedOn ?? [])],
+    rejectedRequests: init?.rejectedRequests ?? 0,
+    memberLoads: init?.memberLoads?.map((item) => createMemberLoad(item)) ?? [],
   }
 }
 
@@ -841,6 +926,10 @@ export function toJsonClientInfo(m: ClientInfoInit, lists: ListsToJson = eagerLi
   if (m.memoryBytes !== undefined && m.memoryBytes !== 0) json['memory_bytes'] = String(m.memoryBytes)
   if (m.notBlockedOn !== undefined && m.notBlockedOn.length > 0)
     json['not_blocked_on'] = m.notBlockedOn.map((item) => item)
+  if (m.rejectedRequests !== undefined && m.rejectedRequests !== 0)
+    json['rejected_requests'] = String(m.rejectedRequests)
+  if (m.memberLoads !== undefined && m.memberLoads.length > 0)
+    json['member_loads'] = lists(m.memberLoads, (item) => toJsonMemberLoad(item, lists))
   return json
 }
 
@@ -873,6 +962,145 @@ export function fromJsonClientInfo(json: unknown, depth = 0): ClientInfo {
       'keelson.clients.ClientInfo.not_blocked_on',
       fromText,
     ),
+    rejectedRequests: fromInt64Number(
+      pick(from, 'rejected_requests', 'rejectedRequests'),
+      'keelson.clients.ClientInfo.rejected_requests',
+    ),
+    memberLoads: fromList(
+      pick(from, 'member_loads', 'memberLoads'),
+      'keelson.clients.ClientInfo.member_loads',
+      (item) => fromJsonMemberLoad(item, depth + 1),
+    ),
+  }
+}
+
+/** Reads and held memory load only the member that serves them. A write loads every member, because all of them store and apply it. */
+export interface MemberLoad {
+  /** The member's name, or its ID in hex if it has none. */
+  readonly member: string
+  /** In the unit of `ClientInfo.load`. */
+  readonly load: number
+  /** The load of all clients on that member, including those that are not listed. */
+  readonly totalLoad: number
+}
+
+/** To be encoded: what is missing has its default. */
+export interface MemberLoadInit {
+  readonly member?: string | undefined
+  readonly load?: number | undefined
+  readonly totalLoad?: number | undefined
+}
+
+export const MemberLoad: Codec<MemberLoad, MemberLoadInit> = {
+  typeName: 'keelson.clients.MemberLoad',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeMemberLoad(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeMemberLoad(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeMemberLoad(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeMemberLoad(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeMemberLoad(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readMemberLoad(new Reader(buffer, start, end))
+  },
+  create: createMemberLoad,
+  toJson: toJsonMemberLoad,
+  fromJson: (json) => fromJsonMemberLoad(json),
+}
+
+export function sizeMemberLoad(m: MemberLoadInit): number {
+  let bytes = 0
+  if (m.member !== undefined && m.member !== '') {
+    bytes += 1 + sizeUtf8(m.member)
+  }
+  if (m.load !== undefined && m.load !== 0) {
+    bytes += 1 + sizeNumber(m.load)
+  }
+  if (m.totalLoad !== undefined && m.totalLoad !== 0) {
+    bytes += 1 + sizeNumber(m.totalLoad)
+  }
+  return bytes
+}
+
+export function writeMemberLoad(m: MemberLoadInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.member !== undefined && m.member !== '') {
+    buffer[at++] = 10
+    at = writeUtf8(buffer, at, m.member)
+  }
+  if (m.load !== undefined && m.load !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.load)
+  }
+  if (m.totalLoad !== undefined && m.totalLoad !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.totalLoad)
+  }
+  return at
+}
+
+const fieldsOfMemberLoad: FieldNames = { 1: 'member', 2: 'load', 3: 'total_load' }
+
+export function readMemberLoad(r: Reader): MemberLoad {
+  let member: string = ''
+  let load: number = 0
+  let totalLoad: number = 0
+
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        member = r.utf8()
+        break
+      case 16:
+        load = r.int64Number()
+        break
+      case 24:
+        totalLoad = r.int64Number()
+        break
+      default:
+        r.skip(tag, 'keelson.clients.MemberLoad', fieldsOfMemberLoad)
+    }
+  }
+  return { member, load, totalLoad }
+}
+
+export function createMemberLoad(init?: MemberLoadInit): MemberLoad {
+  return {
+    member: init?.member ?? '',
+    load: init?.load ?? 0,
+    totalLoad: init?.totalLoad ?? 0,
+  }
+}
+
+export function toJsonMemberLoad(m: MemberLoadInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.member !== undefined && m.member !== '') json['member'] = m.member
+  if (m.load !== undefined && m.load !== 0) json['load'] = String(m.load)
+  if (m.totalLoad !== undefined && m.totalLoad !== 0) json['total_load'] = String(m.totalLoad)
+  return json
+}
+
+export function fromJsonMemberLoad(json: unknown, depth = 0): MemberLoad {
+  const from = fromObject(json, 'keelson.clients.MemberLoad', depth)
+
+  return {
+    member: fromText(pick(from, 'member', 'member'), 'keelson.clients.MemberLoad.member'),
+    load: fromInt64Number(pick(from, 'load', 'load'), 'keelson.clients.MemberLoad.load'),
+    totalLoad: fromInt64Number(pick(from, 'total_load', 'totalLoad'), 'keelson.clients.MemberLoad.total_load'),
   }
 }
 
@@ -883,10 +1111,15 @@ export interface Traffic {
   readonly bytes: number
   /** The sum of the times that unary requests waited for their responses. Divide it by `requests` for the mean latency. */
   readonly waitMs: number
-  /** The most used prefixes, at most five, the busiest first. They are estimated from a sample of the requests. */
+  /**
+   * The five prefixes with the largest shares of the requests, the bytes or the scanned keys, sorted by their load. They are
+   * estimated from samples.
+   */
   readonly prefixes: readonly PrefixTraffic[]
   /** The keys that were visited for ranges of keys, whether or not they were returned. */
   readonly keysScanned: number
+  /** Set if a single key, used repeatedly, has at least a fifth of the requests or the bytes on a member. */
+  readonly hotKey: HotKey | undefined
 }
 
 /** To be encoded: what is missing has its default. */
@@ -896,6 +1129,7 @@ export interface TrafficInit {
   readonly waitMs?: number | undefined
   readonly prefixes?: readonly PrefixTrafficInit[] | undefined
   readonly keysScanned?: number | undefined
+  readonly hotKey?: HotKeyInit | undefined
 }
 
 export const Traffic: Codec<Traffic, TrafficInit> = {
@@ -947,6 +1181,9 @@ export function sizeTraffic(m: TrafficInit): number {
   if (m.keysScanned !== undefined && m.keysScanned !== 0) {
     bytes += 1 + sizeNumber(m.keysScanned)
   }
+  if (m.hotKey !== undefined) {
+    bytes += 1 + keep(reserve(), sizeHotKey(m.hotKey))
+  }
   return bytes
 }
 
@@ -975,10 +1212,22 @@ export function writeTraffic(m: TrafficInit, buffer: Buffer, start: number): num
     buffer[at++] = 40
     at = writeNumber(buffer, at, m.keysScanned)
   }
+  if (m.hotKey !== undefined) {
+    buffer[at++] = 50
+    at = writeKept(buffer, at)
+    at = writeHotKey(m.hotKey, buffer, at)
+  }
   return at
 }
 
-const fieldsOfTraffic: FieldNames = { 1: 'requests', 2: 'bytes', 3: 'wait_ms', 4: 'prefixes', 5: 'keys_scanned' }
+const fieldsOfTraffic: FieldNames = {
+  1: 'requests',
+  2: 'bytes',
+  3: 'wait_ms',
+  4: 'prefixes',
+  5: 'keys_scanned',
+  6: 'hot_key',
+}
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
@@ -987,11 +1236,13 @@ export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
   let waitMs: number = 0
   const prefixes: PrefixTraffic[] = earlier === undefined ? [] : (earlier.prefixes as PrefixTraffic[])
   let keysScanned: number = 0
+  let hotKey: HotKey | undefined
   if (earlier !== undefined) {
     requests = earlier.requests
     bytes = earlier.bytes
     waitMs = earlier.waitMs
     keysScanned = earlier.keysScanned
+    hotKey = earlier.hotKey
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1014,11 +1265,17 @@ export function readTraffic(r: Reader, earlier?: Traffic): Traffic {
       case 40:
         keysScanned = r.int64Number()
         break
+      case 50: {
+        const outer = r.enter()
+        hotKey = readHotKey(r, hotKey)
+        r.leave(outer)
+        break
+      }
       default:
         r.skip(tag, 'keelson.clients.Traffic', fieldsOfTraffic)
     }
   }
-  return { requests, bytes, waitMs, prefixes, keysScanned }
+  return { requests, bytes, waitMs, prefixes, keysScanned, hotKey }
 }
 
 export function createTraffic(init?: TrafficInit): Traffic {
@@ -1028,6 +1285,7 @@ export function createTraffic(init?: TrafficInit): Traffic {
     waitMs: init?.waitMs ?? 0,
     prefixes: init?.prefixes?.map((item) => createPrefixTraffic(item)) ?? [],
     keysScanned: init?.keysScanned ?? 0,
+    hotKey: init?.hotKey === undefined ? undefined : createHotKey(init.hotKey),
   }
 }
 
@@ -1039,6 +1297,7 @@ export function toJsonTraffic(m: TrafficInit, lists: ListsToJson = eagerLists): 
   if (m.prefixes !== undefined && m.prefixes.length > 0)
     json['prefixes'] = lists(m.prefixes, (item) => toJsonPrefixTraffic(item, lists))
   if (m.keysScanned !== undefined && m.keysScanned !== 0) json['keys_scanned'] = String(m.keysScanned)
+  if (m.hotKey !== undefined) json['hot_key'] = toJsonHotKey(m.hotKey, lists)
   return json
 }
 
@@ -1053,19 +1312,28 @@ export function fromJsonTraffic(json: unknown, depth = 0): Traffic {
       fromJsonPrefixTraffic(item, depth + 1),
     ),
     keysScanned: fromInt64Number(pick(from, 'keys_scanned', 'keysScanned'), 'keelson.clients.Traffic.keys_scanned'),
+    hotKey: optional(pick(from, 'hot_key', 'hotKey'), (value) => fromJsonHotKey(value, depth + 1)),
   }
 }
 
 export interface PrefixTraffic {
-  /** Ends with "/", or is empty for keys that have no prefix. A request counts only for the longest listed prefix of its key. */
+  /**
+   * Ends with "/", unless the client lists exactly this prefix. It is empty for keys that have no prefix, and for ranges of all
+   * keys. A request counts only for the longest listed prefix of its key.
+   */
   readonly prefix: string
+  /** A share that is too small to be sampled is 0. */
   readonly requests: number
+  readonly bytes: number
+  readonly keysScanned: number
 }
 
 /** To be encoded: what is missing has its default. */
 export interface PrefixTrafficInit {
   readonly prefix?: string | undefined
   readonly requests?: number | undefined
+  readonly bytes?: number | undefined
+  readonly keysScanned?: number | undefined
 }
 
 export const PrefixTraffic: Codec<PrefixTraffic, PrefixTrafficInit> = {
@@ -1106,6 +1374,12 @@ export function sizePrefixTraffic(m: PrefixTrafficInit): number {
   if (m.requests !== undefined && m.requests !== 0) {
     bytes += 1 + sizeNumber(m.requests)
   }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    bytes += 1 + sizeNumber(m.bytes)
+  }
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) {
+    bytes += 1 + sizeNumber(m.keysScanned)
+  }
   return bytes
 }
 
@@ -1119,14 +1393,24 @@ export function writePrefixTraffic(m: PrefixTrafficInit, buffer: Buffer, start: 
     buffer[at++] = 16
     at = writeNumber(buffer, at, m.requests)
   }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.bytes)
+  }
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) {
+    buffer[at++] = 32
+    at = writeNumber(buffer, at, m.keysScanned)
+  }
   return at
 }
 
-const fieldsOfPrefixTraffic: FieldNames = { 1: 'prefix', 2: 'requests' }
+const fieldsOfPrefixTraffic: FieldNames = { 1: 'prefix', 2: 'requests', 3: 'bytes', 4: 'keys_scanned' }
 
 export function readPrefixTraffic(r: Reader): PrefixTraffic {
   let prefix: string = ''
   let requests: number = 0
+  let bytes: number = 0
+  let keysScanned: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1137,17 +1421,25 @@ export function readPrefixTraffic(r: Reader): PrefixTraffic {
       case 16:
         requests = r.int64Number()
         break
+      case 24:
+        bytes = r.int64Number()
+        break
+      case 32:
+        keysScanned = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.clients.PrefixTraffic', fieldsOfPrefixTraffic)
     }
   }
-  return { prefix, requests }
+  return { prefix, requests, bytes, keysScanned }
 }
 
 export function createPrefixTraffic(init?: PrefixTrafficInit): PrefixTraffic {
   return {
     prefix: init?.prefix ?? '',
     requests: init?.requests ?? 0,
+    bytes: init?.bytes ?? 0,
+    keysScanned: init?.keysScanned ?? 0,
   }
 }
 
@@ -1155,6 +1447,8 @@ export function toJsonPrefixTraffic(m: PrefixTrafficInit, _lists?: ListsToJson):
   const json: JsonObject = {}
   if (m.prefix !== undefined && m.prefix !== '') json['prefix'] = latin1ToBase64(m.prefix)
   if (m.requests !== undefined && m.requests !== 0) json['requests'] = String(m.requests)
+  if (m.bytes !== undefined && m.bytes !== 0) json['bytes'] = String(m.bytes)
+  if (m.keysScanned !== undefined && m.keysScanned !== 0) json['keys_scanned'] = String(m.keysScanned)
   return json
 }
 
@@ -1164,6 +1458,161 @@ export function fromJsonPrefixTraffic(json: unknown, depth = 0): PrefixTraffic {
   return {
     prefix: fromBase64Latin1(pick(from, 'prefix', 'prefix'), 'keelson.clients.PrefixTraffic.prefix'),
     requests: fromInt64Number(pick(from, 'requests', 'requests'), 'keelson.clients.PrefixTraffic.requests'),
+    bytes: fromInt64Number(pick(from, 'bytes', 'bytes'), 'keelson.clients.PrefixTraffic.bytes'),
+    keysScanned: fromInt64Number(
+      pick(from, 'keys_scanned', 'keysScanned'),
+      'keelson.clients.PrefixTraffic.keys_scanned',
+    ),
+  }
+}
+
+/** Its traffic also counts for its prefix. */
+export interface HotKey {
+  readonly key: string
+  readonly requests: number
+  readonly bytes: number
+  /** True if `key` has only the first 128 bytes of a longer key. */
+  readonly truncated: boolean
+}
+
+/** To be encoded: what is missing has its default. */
+export interface HotKeyInit {
+  readonly key?: string | undefined
+  readonly requests?: number | undefined
+  readonly bytes?: number | undefined
+  readonly truncated?: boolean | undefined
+}
+
+export const HotKey: Codec<HotKey, HotKeyInit> = {
+  typeName: 'keelson.clients.HotKey',
+  encode(message, headroom = 0) {
+    rewind()
+    const end = headroom + sizeHotKey(message)
+    rewind()
+    const buffer = allocate(end, headroom)
+    checkEnd(writeHotKey(message, buffer, headroom), end)
+    return buffer
+  },
+  size(message) {
+    rewind()
+    return sizeHotKey(message)
+  },
+  encodeInto(message, buffer, at) {
+    rewind()
+    const end = at + sizeHotKey(message)
+    checkRoom(buffer, at, end)
+    rewind()
+    checkEnd(writeHotKey(message, buffer, at), end)
+    return end
+  },
+  decode(buffer, start = 0, end = buffer.length) {
+    return readHotKey(new Reader(buffer, start, end))
+  },
+  create: createHotKey,
+  toJson: toJsonHotKey,
+  fromJson: (json) => fromJsonHotKey(json),
+}
+
+export function sizeHotKey(m: HotKeyInit): number {
+  let bytes = 0
+  if (m.key !== undefined && m.key !== '') {
+    bytes += 1 + sizeLatin1(m.key)
+  }
+  if (m.requests !== undefined && m.requests !== 0) {
+    bytes += 1 + sizeNumber(m.requests)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    bytes += 1 + sizeNumber(m.bytes)
+  }
+  if (m.truncated !== undefined && m.truncated) {
+    bytes += 1 + 1
+  }
+  return bytes
+}
+
+export function writeHotKey(m: HotKeyInit, buffer: Buffer, start: number): number {
+  let at = start
+  if (m.key !== undefined && m.key !== '') {
+    buffer[at++] = 10
+    at = writeLatin1(buffer, at, m.key)
+  }
+  if (m.requests !== undefined && m.requests !== 0) {
+    buffer[at++] = 16
+    at = writeNumber(buffer, at, m.requests)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    buffer[at++] = 24
+    at = writeNumber(buffer, at, m.bytes)
+  }
+  if (m.truncated !== undefined && m.truncated) {
+    buffer[at++] = 32
+    at = writeBool(buffer, at, m.truncated)
+  }
+  return at
+}
+
+const fieldsOfHotKey: FieldNames = { 1: 'key', 2: 'requests', 3: 'bytes', 4: 'truncated' }
+
+/** A field that comes twice continues the message that came first: `earlier`. */
+export function readHotKey(r: Reader, earlier?: HotKey): HotKey {
+  let key: string = ''
+  let requests: number = 0
+  let bytes: number = 0
+  let truncated: boolean = false
+  if (earlier !== undefined) {
+    key = earlier.key
+    requests = earlier.requests
+    bytes = earlier.bytes
+    truncated = earlier.truncated
+  }
+  while (r.position < r.end) {
+    const tag = r.tag()
+    switch (tag) {
+      case 10:
+        key = r.latin1()
+        break
+      case 16:
+        requests = r.int64Number()
+        break
+      case 24:
+        bytes = r.int64Number()
+        break
+      case 32:
+        truncated = r.bool()
+        break
+      default:
+        r.skip(tag, 'keelson.clients.HotKey', fieldsOfHotKey)
+    }
+  }
+  return { key, requests, bytes, truncated }
+}
+
+export function createHotKey(init?: HotKeyInit): HotKey {
+  return {
+    key: init?.key ?? '',
+    requests: init?.requests ?? 0,
+    bytes: init?.bytes ?? 0,
+    truncated: init?.truncated ?? false,
+  }
+}
+
+export function toJsonHotKey(m: HotKeyInit, _lists?: ListsToJson): JsonObject {
+  const json: JsonObject = {}
+  if (m.key !== undefined && m.key !== '') json['key'] = latin1ToBase64(m.key)
+  if (m.requests !== undefined && m.requests !== 0) json['requests'] = String(m.requests)
+  if (m.bytes !== undefined && m.bytes !== 0) json['bytes'] = String(m.bytes)
+  if (m.truncated !== undefined && m.truncated) json['truncated'] = m.truncated
+  return json
+}
+
+export function fromJsonHotKey(json: unknown, depth = 0): HotKey {
+  const from = fromObject(json, 'keelson.clients.HotKey', depth)
+
+  return {
+    key: fromBase64Latin1(pick(from, 'key', 'key'), 'keelson.clients.HotKey.key'),
+    requests: fromInt64Number(pick(from, 'requests', 'requests'), 'keelson.clients.HotKey.requests'),
+    bytes: fromInt64Number(pick(from, 'bytes', 'bytes'), 'keelson.clients.HotKey.bytes'),
+    truncated: fromBool(pick(from, 'truncated', 'truncated'), 'keelson.clients.HotKey.truncated'),
   }
 }
 

@@ -723,6 +723,7 @@ const replica = {
 const activity = {
   topClientRequests: gauge('keelson_top_client_requests_count', "Requests in the last 10 seconds, by kind (read or write), for this member's 10 heaviest clients.", ['client', 'kind']),
   topClientBytes: gauge('keelson_top_client_traffic_bytes', "Bytes of requests, responses and events in the last 10 seconds, for this member's 10 heaviest clients.", ['client', 'kind']),
+  topClientScanned: gauge('keelson_top_client_scanned_keys_count', "Keys that the ranges of the last 10 seconds visited, for this member's 10 heaviest clients.", ['client', 'kind']),
   topClientWait: gauge('keelson_top_client_wait_seconds', "Total time that the requests of the last 10 seconds waited for responses, for this member's 10 heaviest clients.", ['client', 'kind']),
   topClientConnections: gauge('keelson_top_client_connections_count', "Open connections of this member's 10 heaviest clients.", ['client']),
   topClientWatchers: gauge('keelson_top_client_watchers_count', "Watchers of this member's 10 heaviest clients.", ['client']),

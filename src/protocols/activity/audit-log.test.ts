@@ -12,7 +12,7 @@ import { silentLogger } from '../../platform/telemetry/log.ts'
 import { Code, errorTable } from '../../rules/errors.ts'
 import { AuditLog, type AuditLogOptions, auditQueueBytesMax } from './audit-log.ts'
 import { kindOf } from './call-kinds.ts'
-import { firstKey } from './request-keys.ts'
+import { pickKey } from './request-keys.ts'
 
 const put = '/etcdserverpb.KV/Put'
 
@@ -87,7 +87,7 @@ test('every method gives a valid line, without the passwords and values of its r
   }
   for (const { path, request } of methods) {
     const message = request.create(fields)
-    assert.ok(['string', 'undefined'].includes(typeof firstKey(message)), path)
+    assert.ok(['string', 'undefined'].includes(typeof pickKey(message, 'bytes', 1)?.key), path)
     record(path, message, Code.PermissionDenied, 'cannot parse "secret"')
   }
   const lines = await flush()

@@ -4,7 +4,6 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import type { CallRecord } from '../api/calls/call-record.ts'
 import { ClientTable, trackedClientsMax } from './client-table.ts'
-import { KeySample } from './key-sample.ts'
 
 function recordOf(id: string, socket?: PassThrough): CallRecord {
   const origin = { commonName: undefined, peer: '10.0.0.7:5000', metadata: () => undefined }
@@ -38,7 +37,8 @@ test('traffic counts for ten seconds, and then fades out within one', () => {
     bytes: 1000,
     waitMs: 20,
     keysScanned: 0,
-    prefixes: [{ prefix: '/a/', requests: 10 }],
+    prefixes: [{ prefix: '/a/', requests: 10, bytes: 1000, keysScanned: 0 }],
+    hotKey: { key: '/a/k', requests: 10, bytes: 1000, truncated: false },
   })
   assert.equal(writesAt(10_500)?.requests, 5)
   assert.equal(writesAt(11_000), undefined)
@@ -71,7 +71,7 @@ test('a connection belongs to the users who use it, and not to the address that 
 test('an unfinished scan and held memory each outweigh many small requests', () => {
   const { table, write } = createTable({ 'user:stalled': 5_000_000 })
   for (let i = 0; i < 500; i++) write('user:busy')
-  table.addScan(recordOf('user:scanning').client, false, 100_000)
+  table.addScan(recordOf('user:scanning').client, false, undefined, 100_000)
   table.addConnection(recordOf('user:stalled', new PassThrough()))
   assert.deepEqual(
     table.list(3).clients.map(({ id, reads, memoryBytes }) => [id, reads?.keysScanned, memoryBytes]),
@@ -94,15 +94,25 @@ test('a block expires', () => {
   assert.equal(table.isBlocked('user:ann'), false)
 })
 
-test('keys are grouped under their longest common prefix', () => {
-  const sample = new KeySample()
-  for (let i = 0; i < 32; i++) sample.add(`/registry/pods/default/pod-${i}`)
-  for (let i = 0; i < 16; i++) sample.add(`/jobs/${i}/state`)
-  for (let i = 0; i < 8; i++) sample.add(`flat-${i}`)
-  for (let i = 0; i < 8; i++) sample.add(undefined)
-  assert.deepEqual(sample.prefixes(), [
-    { prefix: '/registry/pods/default/', share: 0.5 },
-    { prefix: '/jobs/', share: 0.25 },
-    { prefix: '', share: 0.125 },
-  ])
+test('a blocked client that has stopped is listed beyond the limit', () => {
+  const { table, write } = createTable()
+  for (let i = 0; i < 150; i++) write(`address:${i}`)
+  table.block('user:stopped', 60)
+  const { clients, more, omittedLoad, omittedWriteLoad } = table.list(100)
+  assert.deepEqual([clients.length, clients.at(-1)?.id, more], [101, 'user:stopped', true])
+  const load = 50 * (clients[0]?.load ?? 0)
+  assert.deepEqual([omittedLoad, omittedWriteLoad], [load, load])
+})
+
+test('a reused connection shows its later user agents too', () => {
+  const { clock, table, write } = createTable()
+  const record = recordOf('address:a', new PassThrough())
+  for (const agent of ['first/1', 'second/2']) {
+    table.addConnection({ ...record, metadata: () => agent })
+    write('address:a')
+    clock.nowMs += 1000
+    table.tick()
+  }
+  const [client] = table.list(1).clients
+  assert.deepEqual([client?.connections, client?.userAgents[0]], [1, 'second/2'])
 })

@@ -4,11 +4,12 @@
  * Traffic is kept for a bounded number of clients. When the table is full, its lightest quarter is dropped, so a flood
  * of new clients cannot push out a heavy one. Time advances with `tick`, so that counting a request reads no clock.
  */
-import { ClientInfo, type Traffic } from '../../generated/keelson/clients.ts'
+import { ClientInfo, ClientListResponse } from '../../generated/keelson/clients.ts'
+import { loadOf } from '../../resources/client-load.ts'
 import { type Client, type ClientDetails, describeClient, userOf } from '../../resources/clients.ts'
 import type { MemoryPool } from '../../resources/memory-pool.ts'
-import { workCost } from '../../resources/work-scheduler.ts'
 import type { CallRecord, ClientSocket } from '../api/calls/call-record.ts'
+import { addWork } from './heavy-keys.ts'
 import { TrafficWindow, type WindowTime } from './traffic-window.ts'
 
 export const trackedClientsMax = 512
@@ -21,12 +22,17 @@ const clientsPerConnectionMax = 64
 interface ClientTraffic {
   readonly reads: TrafficWindow
   readonly writes: TrafficWindow
+  /** The requests that a block has rejected. Few clients have any. */
+  rejected: TrafficWindow | undefined
   /** Describes the client after its connections have closed. */
   readonly details: ClientDetails[]
 }
 
-function loadOf({ requests, bytes, keysScanned }: Omit<Traffic, 'prefixes'>): number {
-  return requests * workCost.message + keysScanned * workCost.key + bytes
+/** One client's use of one connection. */
+interface ConnectionUse {
+  readonly details: ClientDetails
+  /** When the details were read. They are read again each second, because each call has its own user agent. */
+  readonly second: number
 }
 
 type Rank = Pick<ClientInfo, 'id' | 'load'>
@@ -45,7 +51,7 @@ export class ClientTable {
   readonly #memory: Pick<MemoryPool, 'heldBy'>
   readonly #traffic = new Map<string, ClientTraffic>()
   /** The clients that have used each open connection, by id. */
-  readonly #connections = new Map<ClientSocket, Map<string, ClientDetails>>()
+  readonly #connections = new Map<ClientSocket, Map<string, ConnectionUse>>()
   readonly #watchers = new Map<string, number>()
   readonly #blockedUntilMs = new Map<string, number>()
   #second = 0
@@ -70,19 +76,19 @@ export class ClientTable {
     const { socket, client } = record
     if (socket === undefined) return
     let clients = this.#connections.get(socket)
-    if (clients?.has(client.id) === true || socket.destroyed) return
+    if (clients?.get(client.id)?.second === this.#second || socket.destroyed) return
     if (clients === undefined) {
       clients = new Map()
       this.#connections.set(socket, clients)
       socket.once('close', () => this.#connections.delete(socket))
     }
     // A user logs in anonymously, and may do so again later. The connection still belongs to the user alone.
-    const [first] = clients.keys()
+    const [first] = clients.has(client.id) ? [] : clients.keys()
     if (first !== undefined && userOf(client.id) === undefined) return
     if (first !== undefined && (userOf(first) === undefined || clients.size >= clientsPerConnectionMax))
       clients.delete(first)
     const details = describeClient(client, record)
-    clients.set(client.id, details)
+    clients.set(client.id, { details, second: this.#second })
     const known = this.#traffic.get(client.id)?.details
     if (known !== undefined && !known.some((other) => isSameOrigin(other, details)) && known.push(details) > detailsMax)
       known.shift()
@@ -93,15 +99,22 @@ export class ClientTable {
     ;(isWrite ? writes : reads).addRequest(this.#second, request, bytes, waitMs)
   }
 
-  addStreamedBytes(record: CallRecord, bytes: number): void {
-    this.#trafficOf(record).reads.addBytes(this.#second, bytes)
+  addRejection(record: CallRecord): void {
+    const traffic = this.#trafficOf(record)
+    traffic.rejected ??= new TrafficWindow(this.#second)
+    traffic.rejected.addRequest(this.#second, undefined, 0, 0)
   }
 
-  addScan({ id, isProvisional }: Client, isWrite: boolean, keys: number): void {
+  /** @param source the request or the watch response that names the keys */
+  addStreamedBytes(record: CallRecord, source: unknown, bytes: number): void {
+    this.#trafficOf(record).reads.addBytes(this.#second, source, bytes)
+  }
+
+  addScan({ id, isProvisional }: Client, isWrite: boolean, request: unknown, keys: number): void {
     // A provisional id is only the address of a user who is not known yet.
     if (keys === 0 || isProvisional === true) return
     const { reads, writes } = this.#traffic.get(id) ?? this.#addClient(id)
-    ;(isWrite ? writes : reads).addScan(this.#second, keys)
+    ;(isWrite ? writes : reads).addScan(this.#second, request, keys)
   }
 
   addWatchers(id: string, change: number): void {
@@ -135,12 +148,12 @@ export class ClientTable {
     return sockets.length
   }
 
-  /** Returns the heaviest clients that have traffic, a connection or a block, the heaviest first. */
-  list(limit: number): { readonly clients: ClientInfo[]; readonly more: boolean } {
+  /** Returns the heaviest clients that have traffic or a connection, and all blocked clients, the heaviest first. */
+  list(limit: number): ClientListResponse {
     const time = this.tick()
     const connected = new Map<string, ClientDetails[]>()
     for (const clients of this.#connections.values()) {
-      for (const details of clients.values()) {
+      for (const { details } of clients.values()) {
         const others = connected.get(details.id)
         if (others === undefined) connected.set(details.id, [details])
         else others.push(details)
@@ -150,10 +163,16 @@ export class ClientTable {
     for (const { id, load } of this.#loads(time)) if (load > 0) loads.set(id, load)
     // A client that has stopped reading has no traffic, but must not be last in the list.
     const sorted = [...loads].map(([id, load]) => ({ id, load: load + this.#memory.heldBy({ id }) })).sort(byLoad)
-    const clients = sorted
-      .slice(0, limit)
-      .map(({ id, load }) => this.#describe(id, load, connected.get(id) ?? [], time))
-    return { clients, more: sorted.length > limit }
+    const { listed = [], omitted = [] } = Object.groupBy(sorted, ({ id }, rank) =>
+      rank < limit || this.isBlocked(id) ? 'listed' : 'omitted',
+    )
+    const omittedWrites = omitted.flatMap(({ id }) => this.#traffic.get(id)?.writes.totals(time) ?? [])
+    return ClientListResponse.create({
+      clients: listed.map(({ id, load }) => this.#describe(id, load, connected.get(id) ?? [], time)),
+      more: omitted.length > 0,
+      omittedLoad: omitted.reduce((sum, { load }) => sum + load, 0),
+      omittedWriteLoad: loadOf(addWork(omittedWrites)),
+    })
   }
 
   #describe(id: string, load: number, connections: readonly ClientDetails[], time: WindowTime): ClientInfo {
@@ -169,6 +188,7 @@ export class ClientTable {
       watchers: this.#watchers.get(id) ?? 0,
       reads: traffic?.reads.describe(time) ?? {},
       writes: traffic?.writes.describe(time) ?? {},
+      rejectedRequests: traffic?.rejected?.totals(time).requests ?? 0,
       load,
       memoryBytes: this.#memory.heldBy({ id }),
       blockedSeconds: Math.max(0, Math.ceil(((this.#blockedUntilMs.get(id) ?? 0) - this.#nowMs()) / 1000)),
@@ -193,7 +213,9 @@ export class ClientTable {
       const loads = this.#loads(this.tick()).sort(byLoad)
       for (const light of loads.slice(0.75 * trackedClientsMax)) this.#traffic.delete(light.id)
     }
-    const traffic = { reads: new TrafficWindow(this.#second), writes: new TrafficWindow(this.#second), details: [] }
+    const reads = new TrafficWindow(this.#second)
+    const writes = new TrafficWindow(this.#second)
+    const traffic = { reads, writes, rejected: undefined, details: [] }
     this.#traffic.set(id, traffic)
     return traffic
   }

@@ -1,76 +1,95 @@
-/** A sample of the keys that a client used recently. Keys are grouped into prefixes only when an operator asks. */
+/**
+ * A sample of the keys behind one measure of a client's recent traffic: its requests, its bytes or its scanned keys.
+ *
+ * One list of 10 MB must show among thousands of small reads, and a small read must cost only a subtraction. The sample
+ * therefore counts the measure down to a random point, and takes the request that passes it, as heap profilers do with
+ * allocations. The gaps are exponentially distributed, so a periodic workload cannot hide a prefix. An entry's weight
+ * is its amount divided by its chance to be taken, so the weights add up to an estimate of each key's total.
+ */
+import { crc32 } from 'node:zlib'
+import { keyFromBytes, keyToBytes, prefixEnd } from '../../base/bytes.ts'
+import type { KeyAccess } from './request-keys.ts'
 
-export const sampledKeys = 64
+export const sampledKeysMax = 64
+/** How many requests are taken in one window, at a steady rate. */
+const samplesPerWindow = 128
 /** Longer keys are cut, which bounds the memory of a sample. */
-const keyLengthMax = 96
-const depthMax = 3
-const prefixesMax = 5
-/** A prefix below the top level is reported only if it has this share of the sample, and more than one key. */
-const nestedShareMin = 0.1
+const keyLengthMax = 128
 
-export interface PrefixShare {
-  readonly prefix: string
-  /** From 0 to 1. */
-  readonly share: number
+export interface SampledKey {
+  /** Undefined stands for a request without a key, such as a lease renewal. */
+  readonly key: string | undefined
+  /** Whether the request named this key alone, the keys with this prefix, or another range that starts here. */
+  readonly kind: 'key' | 'prefix' | 'range'
+  /** Set if the key was cut. It tells long keys apart. */
+  readonly checksum: number | undefined
+  readonly second: number
+  weight: number
 }
 
 export class KeySample {
-  /** Undefined stands for a request without a key, such as a lease renewal. */
-  readonly #keys: (string | undefined)[] = []
-  #next = 0
+  /** The oldest is first. */
+  readonly #entries: SampledKey[] = []
+  #meanGap = 0
+  #untilNext = 0
 
-  /** Replaces the oldest key once the sample is full. */
-  add(key: string | undefined): void {
-    // A slice would keep the whole key in memory.
-    const kept =
-      key !== undefined && key.length > keyLengthMax
-        ? Buffer.from(key.slice(0, keyLengthMax), 'latin1').toString('latin1')
-        : key
-    this.#keys[this.#next] = kept
-    this.#next = (this.#next + 1) % sampledKeys
+  get entries(): readonly Readonly<SampledKey>[] {
+    return this.#entries
   }
 
-  clear(): void {
-    this.#keys.length = 0
-    this.#next = 0
+  /** Counts a request's amount. If the result is true, call `add` and then `pace`. */
+  isDue(amount: number): boolean {
+    this.#untilNext -= amount
+    return this.#untilNext < 0
   }
 
-  /**
-   * Returns the most used prefixes, the busiest first. Each key counts for its longest prefix that is common enough, so
-   * keys such as `/jobs/ID/state` add up under `/jobs/`.
-   */
-  prefixes(): PrefixShare[] {
-    const found = new Map<string, number>()
-    let left = this.#keys.filter((key) => key !== undefined)
-    for (let depth = depthMax; depth > 0; depth--) {
-      const groups = new Map<string, string[]>()
-      for (const key of left) {
-        const prefix = prefixOf(key, depth)
-        groups.set(prefix, [...(groups.get(prefix) ?? []), key])
-      }
-      left = []
-      const keysMin = depth === 1 ? 1 : Math.max(Math.min(2, this.#keys.length), nestedShareMin * this.#keys.length)
-      for (const [prefix, keys] of groups) {
-        if (keys.length >= keysMin) found.set(prefix, (found.get(prefix) ?? 0) + keys.length)
-        else left.push(...keys)
-      }
-    }
-    return busiestPrefixes(found).map(([prefix, count]) => ({ prefix, share: count / this.#keys.length }))
+  add(access: KeyAccess | undefined, amount: number, second: number): void {
+    const chance = -Math.expm1(-amount / this.#meanGap)
+    this.#entries.push(createEntry(access, second, amount / chance))
+    if (this.#entries.length > sampledKeysMax) this.#mergeLightest()
+  }
+
+  /** Draws the next gap, from the measure's total in the window. That is allowed at any time, because the gaps have no memory. */
+  pace(total: number): void {
+    this.#meanGap = total / samplesPerWindow
+    this.#untilNext = -this.#meanGap * Math.log(1 - Math.random())
+  }
+
+  dropBefore(second: number): void {
+    while ((this.#entries[0]?.second ?? second) < second) this.#entries.shift()
+  }
+
+  /** One of the two lightest entries takes the weight of both. The choice is by weight, so no key's expected total changes. */
+  #mergeLightest(): void {
+    const first = this.#findLightest(undefined)
+    const second = this.#findLightest(first)
+    const weight = first.weight + second.weight
+    const [kept, dropped] = Math.random() * weight < first.weight ? [first, second] : [second, first]
+    kept.weight = weight
+    this.#entries.splice(this.#entries.indexOf(dropped), 1)
+  }
+
+  #findLightest(except: SampledKey | undefined): SampledKey {
+    return this.#entries.reduce((lightest, entry) =>
+      lightest === except || (entry !== except && entry.weight < lightest.weight) ? entry : lightest,
+    )
   }
 }
 
-/** Returns the prefixes with the highest counts, in descending order. */
-export function busiestPrefixes(counts: ReadonlyMap<string, number>): [prefix: string, count: number][] {
-  return [...counts].sort((a, b) => b[1] - a[1]).slice(0, prefixesMax)
+function createEntry(access: KeyAccess | undefined, second: number, weight: number): SampledKey {
+  if (access === undefined) return { key: undefined, kind: 'key', checksum: undefined, second, weight }
+  const { key, kind } = classify(access)
+  if (key.length <= keyLengthMax) return { key, kind, checksum: undefined, second, weight }
+  const bytes = keyToBytes(key)
+  // A slice of the string would keep the whole key in memory.
+  const start = keyFromBytes(bytes.subarray(0, keyLengthMax))
+  return { key: start, kind: kind === 'key' ? kind : 'range', checksum: crc32(bytes), second, weight }
 }
 
-/** Returns at most `depth` segments with their closing "/". A leading "/" does not close a segment. */
-function prefixOf(key: string, depth: number): string {
-  let end = key.startsWith('/') ? 1 : 0
-  for (let level = 0; level < depth; level++) {
-    const slash = key.indexOf('/', end)
-    if (slash < 0) break
-    end = slash + 1
-  }
-  return key.slice(0, end)
+/** A later page of a list starts after the prefix, but still has the prefix's end. */
+function classify({ key, rangeEnd = '' }: KeyAccess): { key: string; kind: SampledKey['kind'] } {
+  if (rangeEnd === '') return { key, kind: 'key' }
+  const prefix = key.slice(0, rangeEnd.length)
+  if (prefixEnd(prefix) !== rangeEnd) return { key, kind: 'range' }
+  return { key: keyFromBytes(keyToBytes(prefix)), kind: 'prefix' }
 }

@@ -8,7 +8,7 @@ import {
   type ClientDisconnectRequest,
   ClientDisconnectResponse,
   type ClientListRequest,
-  ClientListResponse,
+  type ClientListResponse,
 } from '../../generated/keelson/clients.ts'
 import { RequestError } from '../../rules/errors.ts'
 import type { ClientSocket } from '../api/calls/call-record.ts'
@@ -25,7 +25,7 @@ export class MemberClients {
   }
 
   clientList({ limit }: ClientListRequest): ClientListResponse {
-    return ClientListResponse.create(this.#table.list(limit))
+    return this.#table.list(limit)
   }
 
   /** @param ownSocket the connection that must stay open for the response */

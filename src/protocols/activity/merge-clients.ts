@@ -1,11 +1,12 @@
 /** Adds up the client lists of several members. */
-import { ClientInfo, type ClientListResponse, Traffic } from '../../generated/keelson/clients.ts'
+import { ClientInfo, type ClientListResponse, type MemberLoad, Traffic } from '../../generated/keelson/clients.ts'
+import { loadOf } from '../../resources/client-load.ts'
 import { byLoad, distinctDetails } from './client-table.ts'
-import { busiestPrefixes } from './key-sample.ts'
+import { addWork, mergeHotKeys, rankPrefixes } from './heavy-keys.ts'
 
 interface MemberList {
   readonly member: string
-  readonly response: Pick<ClientListResponse, 'clients' | 'more'>
+  readonly response: Pick<ClientListResponse, 'clients' | 'more' | 'omittedLoad' | 'omittedWriteLoad'>
 }
 
 /** Returns one entry for each client id, the heaviest first. */
@@ -13,10 +14,45 @@ export function mergeClients(lists: readonly MemberList[]): ClientInfo[] {
   const merged = new Map<string, Map<MemberList, ClientInfo>>()
   for (const list of lists)
     for (const part of list.response.clients) merged.set(part.id, (merged.get(part.id) ?? new Map()).set(list, part))
-  return [...merged].map(([id, byMember]) => mergeClient(id, byMember, lists)).sort(byLoad)
+  const totalLoads = sumMemberLoads(lists)
+  return [...merged]
+    .map(([id, byMember]) => ({ ...mergeClient(id, byMember, lists), memberLoads: findLoads(byMember, totalLoads) }))
+    .sort(byLoad)
 }
 
-/** A truncated list may omit a client that its member blocks, so only a complete list proves that a block is missing. */
+function writeLoadOf({ writes }: ClientInfo): number {
+  return writes === undefined ? 0 : loadOf(writes)
+}
+
+/** The load that stays on the member that a client uses: its reads, and the memory that it holds. */
+function localLoadOf(part: ClientInfo): number {
+  return part.load - writeLoadOf(part)
+}
+
+/** Every member stores and applies every write, whichever member has received it. */
+function sumMemberLoads(lists: readonly MemberList[]): Map<MemberList, number> {
+  const writeLoad = sum(lists, ({ response }) => response.omittedWriteLoad + sum(response.clients, writeLoadOf))
+  return new Map(
+    lists.map((list) => {
+      const { clients, omittedLoad, omittedWriteLoad } = list.response
+      return [list, writeLoad + sum(clients, localLoadOf) + omittedLoad - omittedWriteLoad]
+    }),
+  )
+}
+
+function findLoads(
+  byMember: ReadonlyMap<MemberList, ClientInfo>,
+  totalLoads: ReadonlyMap<MemberList, number>,
+): MemberLoad[] {
+  const writeLoad = sum([...byMember.values()], writeLoadOf)
+  return [...totalLoads].flatMap(([list, totalLoad]) => {
+    const part = byMember.get(list)
+    const load = writeLoad + (part === undefined ? 0 : localLoadOf(part))
+    return load > 0 ? [{ member: list.member, load, totalLoad }] : []
+  })
+}
+
+/** A truncated list of 0.9 may omit a client that its member blocks, so only a complete list proves that a block is missing. */
 function findMembersWithoutBlock(
   byMember: ReadonlyMap<MemberList, ClientInfo>,
   lists: readonly MemberList[],
@@ -47,6 +83,7 @@ function mergeClient(
     watchers: sum(parts, ({ watchers }) => watchers),
     reads: mergeTraffic(parts.flatMap(({ reads }) => reads ?? [])),
     writes: mergeTraffic(parts.flatMap(({ writes }) => writes ?? [])),
+    rejectedRequests: sum(parts, ({ rejectedRequests }) => rejectedRequests),
     load: sum(parts, ({ load }) => load),
     memoryBytes: sum(parts, ({ memoryBytes }) => memoryBytes),
     blockedSeconds,
@@ -55,15 +92,13 @@ function mergeClient(
 }
 
 function mergeTraffic(parts: readonly Traffic[]): Traffic {
-  const counts = new Map<string, number>()
-  for (const { prefix, requests } of parts.flatMap(({ prefixes }) => prefixes))
-    counts.set(prefix, (counts.get(prefix) ?? 0) + requests)
+  const totals = addWork(parts)
+  const prefixes = parts.flatMap((part) => part.prefixes)
   return Traffic.create({
-    requests: sum(parts, ({ requests }) => requests),
-    bytes: sum(parts, ({ bytes }) => bytes),
+    ...totals,
     waitMs: sum(parts, ({ waitMs }) => waitMs),
-    keysScanned: sum(parts, ({ keysScanned }) => keysScanned),
-    prefixes: busiestPrefixes(counts).map(([prefix, requests]) => ({ prefix, requests })),
+    prefixes: rankPrefixes(prefixes, totals),
+    hotKey: mergeHotKeys(parts.flatMap(({ hotKey }) => hotKey ?? [])),
   })
 }
 

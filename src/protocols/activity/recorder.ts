@@ -1,9 +1,9 @@
-/** Passes the record of each call to the client table, the audit log and the request log. */
+/** Passes the record of each call to the client table, the audit log, the request log and the call's span. */
 
 import { AuthService } from '../../generated/etcdserverpb/auth.ts'
 import { type WatchRequest, type WatchResponseInit, WatchService } from '../../generated/etcdserverpb/watch.ts'
 import { ClientsService } from '../../generated/keelson/clients.ts'
-import type { Clients } from '../../resources/clients.ts'
+import type { Client, Clients } from '../../resources/clients.ts'
 import { Code, codeNames, errorTable } from '../../rules/errors.ts'
 import type { CallKind } from '../../rules/rpc-table.ts'
 import { rootName } from '../../state/auth/auth-store.ts'
@@ -15,6 +15,7 @@ import type { AuditLog } from './audit-log.ts'
 import { kindOf } from './call-kinds.ts'
 import type { ClientTable } from './client-table.ts'
 import type { RequestLog } from './request-log.ts'
+import type { SpanTotals } from './span-totals.ts'
 
 // A blocked client may send requests as fast as they are rejected, and an `Error` would capture a stack for each.
 const blocked = failure(errorTable.ClientBlocked.code, errorTable.ClientBlocked.text)
@@ -27,6 +28,7 @@ export interface RecorderParts {
   readonly clients: Pick<Clients, 'confirm'>
   readonly table: ClientTable
   readonly requestLog: RequestLog
+  readonly spans: SpanTotals
   readonly audit: AuditLog | undefined
 }
 
@@ -43,15 +45,27 @@ export class Recorder implements CallRecorder {
   }
 
   onFinished(call: CallRecord, outcome: CallOutcome): void {
-    const { table, audit, requestLog } = this.#parts
+    const { table, audit, requestLog, spans } = this.#parts
     const record = withConfirmedClient(this.#parts, call)
     const { request } = record
     const kind = kindOf(record.path, request)
     const bytes = record.requestBytes + outcome.responseBytes
-    table.addRequest(record, kind === 'write', accessOf(kind, request), bytes, outcome.tookMs)
-    if (kind === 'write') table.addScan(record.client, true, keysScannedByWrite(record.path, request, outcome.response))
+    if (outcome.code === blocked.code && outcome.statusText === blocked.message) table.addRejection(record)
+    else table.addRequest(record, kind === 'write', accessOf(kind, request), bytes, outcome.tookMs)
+    if (kind === 'write') {
+      const keys = keysScannedByWrite(record.path, request, outcome.response)
+      table.addScan(record.client, true, request, keys)
+      if (record.span !== undefined) spans.addScan(record.span, keys)
+    }
+    spans.record(record, record.requestBytes, outcome.responseBytes)
     audit?.record(record, kind, request, outcome)
     requestLog.record(record, outcome)
+  }
+
+  /** Counts the keys that a read has just visited. */
+  onScanned(client: Client, keys: number, request: unknown, span: object | undefined): void {
+    this.#parts.table.addScan(client, false, request, keys)
+    if (span !== undefined) this.#parts.spans.addScan(span, keys)
   }
 
   openStream(record: CallRecord): StreamRecorder {
@@ -95,11 +109,16 @@ class PlainStreamRecorder implements StreamRecorder {
   protected readonly parts: RecorderParts
   protected record: CallRecord
   protected readonly kind: CallKind
+  /** Unlike a confirmed copy of the record, it shows a span that is attached later. */
+  readonly #call: CallRecord
   #firstRequest: unknown = undefined
+  #requestBytes = 0
+  #responseBytes = 0
 
   constructor(parts: RecorderParts, record: CallRecord) {
     this.parts = parts
     this.record = record
+    this.#call = record
     this.kind = kindOf(record.path, undefined)
   }
 
@@ -107,23 +126,39 @@ class PlainStreamRecorder implements StreamRecorder {
     this.confirmClient()
     const isFirst = this.#firstRequest === undefined
     this.#firstRequest ??= request
-    const { table } = this.parts
-    table.addRequest(this.record, this.kind === 'write', accessOf(this.kind, request), bytes, 0)
     // Later messages have no audit line, so a failing audit log does not interrupt lease renewals.
-    return isFirst || table.isBlocked(this.record.client.id)
-      ? checkRequest(this.parts, this.record, request)
-      : undefined
+    const isChecked = isFirst || this.parts.table.isBlocked(this.record.client.id)
+    const rejection = isChecked ? checkRequest(this.parts, this.record, request) : undefined
+    this.countRequest(accessOf(this.kind, request), bytes, rejection)
+    return rejection
   }
 
-  onResponse(_response: unknown, bytes: number): void {
+  onResponse(response: unknown, bytes: number): void {
     // The stream was admitted before its user was known, and may never send another request that could be rejected.
     if (this.confirmClient() && this.kind !== 'probe' && this.parts.table.isBlocked(this.record.client.id))
       this.record.socket?.destroy()
-    this.parts.table.addStreamedBytes(this.record, bytes)
+    this.#responseBytes += bytes
+    this.parts.table.addStreamedBytes(this.record, this.sourceOf(response), bytes)
   }
 
   onFinished(code: Code, statusText: string): void {
+    this.recordSpan()
     this.audit(this.#firstRequest, { code, statusText, response: undefined })
+  }
+
+  /** Returns the message that names the keys of a response. */
+  protected sourceOf(_response: unknown): unknown {
+    return accessOf(this.kind, this.#firstRequest)
+  }
+
+  protected countRequest(access: unknown, bytes: number, rejection: Failure | undefined): void {
+    this.#requestBytes += bytes
+    if (rejection === blocked) this.parts.table.addRejection(this.record)
+    else this.parts.table.addRequest(this.record, this.kind === 'write', access, bytes, 0)
+  }
+
+  protected recordSpan(): void {
+    this.parts.spans.record(withConfirmedClient(this.parts, this.#call), this.#requestBytes, this.#responseBytes)
   }
 
   /** A stream may open before this member has applied its login. Returns true if the stream's user has just become known. */
@@ -145,15 +180,17 @@ class WatchRecorder extends PlainStreamRecorder {
   /** Create requests without a response. They get their responses in order, and the stream pauses while one waits. */
   readonly #creating: unknown[] = []
   #watchers = 0
+  /** The create request of the stream's only watcher. Undefined once the stream has had several at a time. */
+  #onlyWatcher: unknown = undefined
 
   override admit(request: unknown, bytes: number): Failure | undefined {
     this.confirmClient()
     const { requestUnion } = request as WatchRequest
     const create = requestUnion?.case === 'createRequest' ? requestUnion.value : undefined
-    this.parts.table.addRequest(this.record, false, create, bytes, 0)
-    if (create === undefined) return undefined
-    this.#creating.push(create)
-    return checkRequest(this.parts, this.record, create)
+    const rejection = create && checkRequest(this.parts, this.record, create)
+    this.countRequest(create, bytes, rejection)
+    if (create !== undefined) this.#creating.push(create)
+    return rejection
   }
 
   override onResponse(response: unknown, bytes: number): void {
@@ -162,14 +199,21 @@ class WatchRecorder extends PlainStreamRecorder {
     const { created = false, canceled = false, cancelReason = '' } = response as WatchResponseInit
     if (created !== canceled) this.#addWatchers(created ? 1 : -1)
     if (!created) return
+    if (!canceled) this.#onlyWatcher = this.#watchers === 1 ? this.#creating[0] : undefined
     const status = canceled ? parseCancelReason(cancelReason) : { code: Code.OK, statusText: '' }
     this.audit(this.#creating[0], { ...status, response })
     this.#creating.shift()
   }
 
   override onFinished(code: Code, statusText: string): void {
+    this.recordSpan()
     this.#addWatchers(-this.#watchers)
     for (const create of this.#creating.splice(0)) this.audit(create, { code, statusText, response: undefined })
+  }
+
+  /** A response that is sent in parts does not show its events. */
+  protected override sourceOf(response: unknown): unknown {
+    return response ?? this.#onlyWatcher
   }
 
   protected override confirmClient(): boolean {

@@ -2,6 +2,7 @@
 import { prefixEnd } from '../../base/bytes.ts'
 import type { RequestOp, TxnRequest, TxnResponseInit } from '../../generated/etcdserverpb/kv.ts'
 import { ChangeAction, type EditRequest, type EditResponseInit } from '../../generated/keelson/explorer.ts'
+import type { Measure } from './heavy-keys.ts'
 
 export interface KeyAccess {
   /** Set for the operations of a transaction or an edit. */
@@ -23,14 +24,47 @@ interface KeyFields extends Partial<TxnRequest>, Partial<Pick<EditRequest, 'edit
   readonly lease?: bigint
   readonly leader?: { readonly key: string }
   readonly perm?: { readonly key: string; readonly rangeEnd: string }
+  /** Of a watch response. */
+  readonly events?: readonly { readonly kv?: { readonly key: string } }[]
 }
 
-/** Returns a key that stands for the request in statistics, without listing all of its keys. */
-export function firstKey(request: unknown): string | undefined {
-  const { success, compare } = (request ?? {}) as KeyFields
-  if (success === undefined) return keysOf(request, undefined)[0]?.key
-  const op = success[0]?.request
-  return op === undefined || op.case === 'requestTxn' ? compare?.[0]?.key : op.value.key
+/**
+ * Picks the key or range that stands for a sampled request or watch response. Among the keys of a transaction, each is
+ * as likely as its part of the measure.
+ * @param amount what the request has added to the measure
+ */
+export function pickKey(request: unknown, measure: Measure, amount: number): KeyAccess | undefined {
+  const { events } = (request ?? {}) as KeyFields
+  if (events !== undefined) {
+    const key = events[Math.floor(Math.random() * events.length)]?.kv?.key
+    return key === undefined ? undefined : { key }
+  }
+  const all = keysOf(request, undefined)
+  if (all.length < 2) return all[0]
+  const operations = filterOrAll(all, ({ op }) => op !== 'compare')
+  if (measure === 'requests') return pickWeighted(operations, () => 1)
+  const ranges = new Set(filterOrAll(operations, ({ rangeEnd = '' }) => rangeEnd !== ''))
+  if (measure === 'keysScanned') return pickWeighted([...ranges], () => 1)
+  // The bytes that are not in the request's keys and values were returned, most likely by its ranges.
+  const sentBytes = ({ key, valueBytes = 0 }: KeyAccess): number => key.length + valueBytes
+  const returnedBytes = Math.max(0, amount - operations.reduce((sum, access) => sum + sentBytes(access), 0))
+  return pickWeighted(
+    operations,
+    (access) => sentBytes(access) + (ranges.has(access) ? returnedBytes / ranges.size : 0),
+  )
+}
+
+function filterOrAll<T>(items: readonly T[], isPreferred: (item: T) => boolean): readonly T[] {
+  return items.some(isPreferred) ? items.filter(isPreferred) : items
+}
+
+function pickWeighted<T>(items: readonly T[], weightOf: (item: T) => number): T | undefined {
+  let left = Math.random() * items.reduce((sum, item) => sum + weightOf(item), 0)
+  for (const item of items) {
+    left -= weightOf(item)
+    if (left < 0) return item
+  }
+  return items.at(-1)
 }
 
 /**

@@ -7,6 +7,7 @@ import { ClientTable } from '../../protocols/activity/client-table.ts'
 import { MemberClients } from '../../protocols/activity/member-clients.ts'
 import { Recorder } from '../../protocols/activity/recorder.ts'
 import { RequestLog } from '../../protocols/activity/request-log.ts'
+import { SpanTotals } from '../../protocols/activity/span-totals.ts'
 import type { Protocol } from '../../protocols/api/calls/call-record.ts'
 import type { Recording } from '../../protocols/api/calls/recorded.ts'
 import type { Config } from '../config/config.ts'
@@ -37,7 +38,6 @@ export class Activity {
   constructor({ config, logger }: ProcessContext, host: Host, output: LineOutput | undefined) {
     const { authors, clients, memory } = host.resources
     const table = new ClientTable(realClock.monotonicMs, memory)
-    host.resources.onScanned = (client, keys) => table.addScan(client, false, keys)
     this.table = table
     this.#host = host
     if (config.audit !== undefined && output !== undefined) {
@@ -50,7 +50,8 @@ export class Activity {
     }
     const log = logger.child('protocols/activity/request-log.ts')
     const requestLog = new RequestLog(log, config.warningUnaryRequestMs, realClock.wallMs)
-    this.recorder = new Recorder({ clients, table, requestLog, audit: this.audit })
+    this.recorder = new Recorder({ clients, table, requestLog, spans: new SpanTotals(), audit: this.audit })
+    host.resources.onScanned = (client, keys, request, span) => this.recorder.onScanned(client, keys, request, span)
     this.memberClients = new MemberClients(table, authors)
     this.#ticker = realClock.every(tickMs, () => table.tick())
   }

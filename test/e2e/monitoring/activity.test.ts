@@ -127,7 +127,12 @@ test('clients and authors', async (t) => {
       for (const ann of [annOnSecond, annOnThird]) await eventually('ann has reconnected', () => ann.kv.get('ann/k'))
       await fromAll(() => root.clients.disconnect('user:ann', { blockSeconds: 3600 }))
       for (const ann of [annOnSecond, annOnThird]) await assert.rejects(ann.kv.get('ann/k'), /has blocked this client/)
-      assert.ok(((await findAnn())?.blockedSeconds ?? 0) > 0)
+      await eventually('ann is listed beyond the limit, with rejected requests', async () => {
+        await assert.rejects(annOnSecond.kv.get('ann/k'))
+        await root.put('other', 'x'.repeat(1_000_000))
+        const [, ann] = (await root.clients.list({ limit: 1 })).clients
+        return ann?.id === 'user:ann' && ann.blockedSeconds > 0 && ann.rejectedRequests > 0 ? true : undefined
+      })
       await root.put('other', 'clients are served')
       assert.match(
         (await ctl('root:rootpw', 'clients', 'disconnect', 'user:ann')).stdout,

@@ -157,6 +157,7 @@ const zeroOnSingleMember: { readonly [N in Name]?: string } = {
   quotaRejections: onlyQuotas,
   topClientRequests: momentary,
   topClientBytes: momentary,
+  topClientScanned: momentary,
   topClientWait: momentary,
   topClientConnections: momentary,
   topClientWatchers: momentary,

@@ -34,7 +34,7 @@ test("a client's trace continues in the member, with Raft and store spans under 
     using client = new TestClient(server.endpoint)
     const sampled = { metadata: { traceparent: `00-${trace}-${caller}-01` } }
     await client.call(methods.put, { key: 'k', value: Buffer.from('v') }, sampled)
-    await client.call(methods.range, { key: 'k' }, sampled)
+    await client.call(methods.range, { key: 'k', rangeEnd: 'l' }, sampled)
     await assert.rejects(client.call(methods.range, { key: 'k', revision: 99 }, sampled))
     await client.put('not', 'sampled')
     await client.call(
@@ -66,6 +66,21 @@ test("a client's trace continues in the member, with Raft and store spans under 
     assert.deepEqual(new Set(calls.map(({ attributes }) => attributes['network.peer.address'])), new Set(['127.0.0.1']))
     const [put, range, future] = calls
     assert.ok(put !== undefined && range !== undefined && future !== undefined)
+    assert.deepEqual(
+      new Set(calls.map(({ attributes }) => attributes['keelson.client.id'])),
+      new Set(['address:127.0.0.1']),
+    )
+    assert.deepEqual(
+      calls.map(({ attributes }) => [
+        attributes['keelson.keys_scanned'],
+        Number(attributes['keelson.response.bytes']) > 0,
+      ]),
+      [
+        [0, true],
+        [1, true],
+        [0, false],
+      ],
+    )
     const [proposal] = below(put)
     assert.equal(proposal?.name, 'put')
     assert.equal(proposal.kind, 'internal')

@@ -53,7 +53,7 @@ export interface CallRecorder {
 export interface StreamRecorder {
   /** Called before the handler receives the message. A failure closes the stream. */
   admit(request: unknown, bytes: number): Failure | undefined
-  /** `response` is undefined if it was sent already encoded. */
+  /** `response` may be undefined if it was sent already encoded. */
   onResponse(response: unknown, bytes: number): void
   onFinished(code: Code, statusText: string): void
 }

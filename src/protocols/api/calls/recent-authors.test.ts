@@ -54,3 +54,14 @@ test('a late record of a forgotten revision does not replace the author of a new
   authors.recordWrite(5, client('bob'), call)
   assert.equal(idAt(authors, rememberedRevisions + 5), 'user:ann')
 })
+
+test('each write on a reused connection has its own user agent', () => {
+  const authors = new RecentAuthors()
+  const ann = client('ann')
+  const agents = ['first/1', 'second/2', undefined, 'first/1']
+  for (const [i, agent] of agents.entries()) authors.recordWrite(i + 1, ann, { ...call, metadata: () => agent })
+  assert.deepEqual(
+    agents.map((_, i) => authors.find(i + 1)).map((author) => typeof author === 'object' && author.userAgent),
+    ['first/1', 'second/2', '', 'first/1'],
+  )
+})

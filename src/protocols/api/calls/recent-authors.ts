@@ -25,16 +25,17 @@ export class RecentAuthors {
   readonly #authors: (ClientDetails | undefined)[] = []
   #nextSerial = leaseExpirySerial + 1
   readonly #serialByKey = new Map<string, number>()
-  /** Saves describing the client again for each write on a connection. */
-  readonly #serialByClient = new WeakMap<Client, number>()
+  /** Saves describing the client again for each write on a connection. Only the user agent can differ between those. */
+  readonly #latestByClient = new WeakMap<Client, { readonly userAgent: string | undefined; readonly serial: number }>()
 
   recordWrite(revision: number, client: Client, call: CallOrigin): void {
-    let serial = this.#serialByClient.get(client)
-    if (serial === undefined || !this.#isRemembered(serial)) {
-      serial = this.#intern(describeClient(client, call))
-      this.#serialByClient.set(client, serial)
+    const userAgent = call.metadata('user-agent')
+    let latest = this.#latestByClient.get(client)
+    if (latest === undefined || latest.userAgent !== userAgent || !this.#isRemembered(latest.serial)) {
+      latest = { userAgent, serial: this.#intern(describeClient(client, call)) }
+      this.#latestByClient.set(client, latest)
     }
-    this.#store(revision, serial)
+    this.#store(revision, latest.serial)
   }
 
   recordLeaseExpiry(revision: number, lease: bigint): void {

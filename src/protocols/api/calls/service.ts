@@ -106,8 +106,11 @@ export interface ResponseStream<Response> extends CallContext {
   readonly ended: boolean
   /** Returns false under backpressure. The message is still sent, but wait for `onDrain` before writing more. */
   write(response: Response): boolean
-  /** Like `write`, for a message that is already encoded in parts. Absent if the host supports only `write`. */
-  writeEncoded?(parts: readonly Buffer[]): boolean
+  /**
+   * Like `write`, for a message that is already encoded in parts. Absent if the host supports only `write`.
+   * @param source the message before it was encoded, for the client's statistics
+   */
+  writeEncoded?(parts: readonly Buffer[], source?: unknown): boolean
   /**
    * Begins a message of `bytes` bytes. No other message may be written until its parts are complete, and ending the
    * stream before then resets it. Absent if the host supports only `write`.

@@ -37,7 +37,7 @@ const serverErrors: ReadonlySet<Code> = new Set([
   Code.DataLoss,
 ])
 
-/** Wraps a call and ends its span when the call completes. */
+/** Wraps a call and ends its span after the host has recorded the call, because the record adds attributes. */
 class TracedCall<Response> extends DelegatingCall<UnaryCall<Response>> implements UnaryCall<Response> {
   readonly span: CallSpan
   /** These two methods exist only if the wrapped call has them. */
@@ -52,8 +52,8 @@ class TracedCall<Response> extends DelegatingCall<UnaryCall<Response>> implement
     if (call.whenDrained !== undefined) this.whenDrained = (next) => call.whenDrained?.(next)
     if (call.replyInChunks === undefined) return
     this.replyInChunks = (response) => {
-      this.#end(Code.OK)
       call.replyInChunks?.(response)
+      this.#end(Code.OK)
     }
   }
 
@@ -70,13 +70,13 @@ class TracedCall<Response> extends DelegatingCall<UnaryCall<Response>> implement
   }
 
   reply(response: Response): void {
-    this.#end(Code.OK)
     this.caller.reply(response)
+    this.#end(Code.OK)
   }
 
   fail(error: unknown): void {
-    this.#end(codeOf(error), toError(error))
     this.caller.fail(error)
+    this.#end(codeOf(error), toError(error))
   }
 
   #end(code: Code, error?: Error): void {

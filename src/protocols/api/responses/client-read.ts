@@ -6,7 +6,7 @@ import { rangeTooLargeError } from '../../../resources/memory-shortage.ts'
 import { MemoryTally } from '../../../resources/memory-tally.ts'
 import type { Resources } from '../../../resources/resources.ts'
 import { RequestError } from '../../../rules/errors.ts'
-import type { ReadControl } from '../../../state/mvcc/types/requests.ts'
+import type { RangeRequest, ReadControl, TxnRequest } from '../../../state/mvcc/types/requests.ts'
 import type { ResponseStream, UnaryCall } from '../calls/service.ts'
 import { fieldBytes } from './response-layout.ts'
 
@@ -30,6 +30,7 @@ export class ClientRead implements ReadControl {
   readonly client: Client
   readonly #resources: Resources
   readonly #call: UnaryCall<never> | ResponseStream<never>
+  readonly #request: RangeRequest | TxnRequest | undefined
   readonly #followsWrite: boolean
   #reservation: Reservation | undefined = undefined
   #reservedBytes = 0
@@ -37,8 +38,17 @@ export class ClientRead implements ReadControl {
   /** Rejects the latest wait for memory. A stream may wait many times, but gets only one listener. */
   #cancelWait: (() => void) | undefined = undefined
 
-  /** @param followsWrite true if the read completes the result of a write that has been applied */
-  constructor(resources: Resources, call: UnaryCall<never> | ResponseStream<never>, followsWrite = false) {
+  /**
+   * @param request names the keys that the read scans, for the client's statistics
+   * @param followsWrite true if the read completes the result of a write that has been applied
+   */
+  constructor(
+    resources: Resources,
+    call: UnaryCall<never> | ResponseStream<never>,
+    request?: RangeRequest | TxnRequest,
+    followsWrite = false,
+  ) {
+    this.#request = request
     this.#followsWrite = followsWrite
     this.mayDefer = call.replyInChunks !== undefined
     this.client = resources.clients.identify(call)
@@ -68,7 +78,7 @@ export class ClientRead implements ReadControl {
 
   onScanned(keys: number): void {
     // The keys of a write are counted from its response.
-    if (keys > 0 && !this.#followsWrite) this.#resources.onScanned?.(this.client, keys)
+    if (keys > 0 && !this.#followsWrite) this.#resources.onScanned?.(this.client, keys, this.#request, this.#call.span)
   }
 
   async turn(cost: number, weight = 1): Promise<void> {

@@ -87,8 +87,9 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     return this.#onWritten()
   }
 
-  writeEncoded(parts: readonly Buffer[]): boolean {
-    this.#beginMessage(parts.reduce((sum, part) => sum + part.length, 0))
+  writeEncoded(parts: readonly Buffer[], source?: unknown): boolean {
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0)
+    this.#beginMessage(bytes, source)
     return this.#writeParts(parts)
   }
 
@@ -98,7 +99,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     return (part) => this.#writeParts([part])
   }
 
-  #beginMessage(bytes: number): void {
+  #beginMessage(bytes: number, source?: unknown): void {
     const sizeError = checkMessageSize(bytes)
     if (sizeError !== undefined) this.end(sizeError)
     if (this.isFinished) return
@@ -106,7 +107,7 @@ abstract class SendingStream extends GrpcStream implements ResponseStream<unknow
     this.#unwrittenBytes = bytes
     this.sendHead()
     this.connection.sender.body(this, encodeMessagePrefix(bytes))
-    this.#recordMessage(undefined, bytes)
+    this.#recordMessage(source, bytes)
   }
 
   #writeParts(parts: readonly Buffer[]): boolean {

@@ -9,13 +9,30 @@ export function refreshActivityMetrics(
   { table, audit }: Pick<Activity, 'table' | 'audit'>,
   { showsNames }: { readonly showsNames: boolean },
 ): void {
-  const { topClientRequests, topClientBytes, topClientWait, topClientConnections, topClientWatchers } = metrics
-  for (const family of [topClientRequests, topClientBytes, topClientWait, topClientConnections, topClientWatchers])
+  const {
+    topClientRequests,
+    topClientBytes,
+    topClientScanned,
+    topClientWait,
+    topClientConnections,
+    topClientWatchers,
+  } = metrics
+  for (const family of [
+    topClientRequests,
+    topClientBytes,
+    topClientScanned,
+    topClientWait,
+    topClientConnections,
+    topClientWatchers,
+  ])
     family.clear()
-  for (const { id, reads, writes, connections, watchers } of showsNames ? table.list(reportedClients).clients : []) {
+  // The list continues with the blocked clients.
+  const heaviest = showsNames ? table.list(reportedClients).clients.slice(0, reportedClients) : []
+  for (const { id, reads, writes, connections, watchers } of heaviest) {
     for (const [kind, traffic] of Object.entries({ read: reads, write: writes })) {
       topClientRequests.with(id, kind).value = traffic?.requests ?? 0
       topClientBytes.with(id, kind).value = traffic?.bytes ?? 0
+      topClientScanned.with(id, kind).value = traffic?.keysScanned ?? 0
       topClientWait.with(id, kind).value = (traffic?.waitMs ?? 0) / 1000
     }
     topClientConnections.with(id).value = connections

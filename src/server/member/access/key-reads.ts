@@ -1,3 +1,4 @@
+import { openEnd } from '../../../base/bytes.ts'
 import type { Call, KeysPort } from '../../../protocols/api/calls/member-port.ts'
 import { HistoryHoldsMemory } from '../../../resources/memory-shortage.ts'
 import type { Resources } from '../../../resources/resources.ts'
@@ -123,7 +124,8 @@ export class KeyReads implements KeysPort {
     const { scheduler, clients } = this.#resources
     const client = clients.identify(call)
     const reader = new KeyspaceReader(store.state, this.#auth.readable(call), check, () => scheduler.turn(client))
-    reader.onScanned = (keys) => this.#resources.onScanned?.(client, keys)
+    reader.onScanned = (keys, { from, to = openEnd }) =>
+      this.#resources.onScanned?.(client, keys, { key: from, rangeEnd: to }, call.span)
     return reader
   }
 

@@ -38,8 +38,8 @@ export class KeyspaceReader {
   readonly state: StoreState
   readonly index: KeyIndex
   readonly revision: number
-  /** Called with the size of each slice. */
-  onScanned: ((keys: number) => void) | undefined
+  /** Called with the size of each slice, and the span that it belongs to. */
+  onScanned: ((keys: number, span: KeySpan) => void) | undefined
   readonly #readable: readonly KeySpan[]
   readonly #throwIfCancelled: () => void
   readonly #yieldBetweenSlices: () => Promise<void>
@@ -116,7 +116,7 @@ export class KeyspaceReader {
         await this.pause()
         const slots: number[] = []
         from = this.index.collect({ from, to: part.to }, sliceKeys, slots)
-        this.onScanned?.(slots.length)
+        this.onScanned?.(slots.length, part)
         yield slots
       }
     }
@@ -142,7 +142,7 @@ export class KeyspaceReader {
         const key = this.index.slots.keyOf(slot)
         if (key >= from && (to === undefined || key < to)) slots.push(slot)
       }
-      this.onScanned?.(slots.length)
+      this.onScanned?.(slots.length, { from, to })
       yield slots
     }
   }

@@ -5,6 +5,7 @@ import { type ClientInfo, ClientsService, type MissingMember, Traffic } from '..
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { duration, integer } from '../../../platform/command-line/flags.ts'
 import { escapeForTerminal, quote } from '../../../platform/command-line/go-text.ts'
+import type { Work } from '../../../resources/client-load.ts'
 import { checkFlagRange } from '../shared/arguments.ts'
 import { warnOfMissingMembers } from '../shared/clients.ts'
 import { command } from '../shared/command.ts'
@@ -32,7 +33,8 @@ export const clients = command({
   name: 'clients',
   usage: 'clients [options] [disconnect <client>]',
   summary: 'Shows the clients of the whole cluster by load, or disconnects one',
-  description: `Shows each client's traffic in the last ten seconds, the heaviest client first. A client is a user (user:NAME), otherwise a
+  description: `Shows each client's traffic in the last ten seconds, the heaviest client first, with the prefixes that cause its
+requests, bytes and scanned keys, and a hot key if it has one. A client is a user (user:NAME), otherwise a
 certificate (cert:NAME), otherwise an address (address:IP). "clients disconnect <client>" closes a client's connections on all
 members. Most clients reconnect at once, so add --block to stop one. Requires the root role.`,
   flags: {
@@ -70,14 +72,14 @@ async function list(session: Session, limit: number): Promise<void> {
     simple: () => {
       const [title = '', ...lines] = formatColumns({ headers, rows }).split(/(?<=\n)/)
       const detailLines = (i: number): string[] =>
-        Object.entries(details[i] ?? {}).flatMap(([name, text]) =>
-          text === '' ? [] : [`  ${`${name}:`.padEnd(13)}${text}\n`],
+        Object.entries(details[i] ?? {}).flatMap(([name, texts]) =>
+          texts.map((text, row) => `  ${(row === 0 ? `${name}:` : '').padEnd(13)}${text}\n`),
         )
       return [title, ...lines.flatMap((line, i) => [line, ...detailLines(i)])]
     },
     table: () => ({
       headers: [...headers, ...Object.keys(details[0] ?? {})],
-      rows: rows.map((cells, i) => [...cells, ...Object.values(details[i] ?? {})]),
+      rows: rows.map((cells, i) => [...cells, ...Object.values(details[i] ?? {}).map((texts) => texts.join(', '))]),
     }),
     json: () => ({
       header: headerJson(header),
@@ -123,20 +125,36 @@ function trafficCells(client: ClientInfo, seconds: number): string[] {
   ]
 }
 
-function describe(session: Session, client: ClientInfo, seconds: number): Record<string, string> {
-  const names = (values: readonly string[]): string => escapeForTerminal(values.join(', '))
-  const prefixes = (traffic = noTraffic): string =>
-    traffic.prefixes
-      .map(
-        ({ prefix, requests }) =>
-          `${formatKeyOrValue(session, prefix) || '(no prefix)'} (${formatRate(requests, seconds)}/s)`,
-      )
+/** Returns the lines of each detail. */
+function describe(session: Session, client: ClientInfo, seconds: number): Record<string, string[]> {
+  const names = (values: readonly string[]): string[] =>
+    values.length === 0 ? [] : [escapeForTerminal(values.join(', '))]
+  const rates = ({ requests, bytes, keysScanned = 0 }: Work): string =>
+    [
+      requests > 0 && `${formatRate(requests, seconds)}/s`,
+      bytes > 0 && `${formatBinarySize(Math.ceil(bytes / seconds))}/s`,
+      keysScanned > 0 && `${formatRate(keysScanned, seconds)} scanned/s`,
+    ]
+      .filter((part) => part !== false)
       .join(', ')
-  const except = client.notBlockedOn.length === 0 ? '' : `, but not on ${names(client.notBlockedOn)}: block it again`
+  const prefixes = (traffic = noTraffic): string[] =>
+    traffic.prefixes.map((each) => `${formatKeyOrValue(session, each.prefix) || '(no prefix)'} (${rates(each)})`)
+  const hotKeys = Object.entries({ writes: client.writes?.hotKey, reads: client.reads?.hotKey }).flatMap(
+    ([kind, hot]) =>
+      hot === undefined
+        ? []
+        : `${formatKeyOrValue(session, hot.key)}${hot.truncated ? '...' : ''} (${kind}: ${rates(hot)})`,
+  )
+  const except =
+    client.notBlockedOn.length === 0
+      ? ''
+      : `, but not on ${escapeForTerminal(client.notBlockedOn.join(', '))}: block it again`
   return {
-    blocked: client.blockedSeconds === 0 ? '' : `for another ${client.blockedSeconds} s${except}`,
+    blocked: client.blockedSeconds === 0 ? [] : [`for another ${client.blockedSeconds} s${except}`],
+    rejected: client.rejectedRequests === 0 ? [] : [`${formatRate(client.rejectedRequests, seconds)} requests/s`],
     writes: prefixes(client.writes),
     reads: prefixes(client.reads),
+    'hot key': hotKeys,
     addresses: names(client.addresses),
     certificate: names(client.certificateNames),
     'user agent': names(client.userAgents),
@@ -150,7 +168,7 @@ function formatRate(count: number, seconds: number): string {
 }
 
 function clientJson(client: ClientInfo, seconds: number): Json {
-  const trafficJson = ({ requests, bytes, waitMs, keysScanned, prefixes } = noTraffic): Json => ({
+  const trafficJson = ({ requests, bytes, waitMs, keysScanned, prefixes, hotKey } = noTraffic): Json => ({
     requests_per_second: requests / seconds,
     bytes_per_second: bytes / seconds,
     keys_scanned_per_second: keysScanned / seconds,
@@ -158,7 +176,17 @@ function clientJson(client: ClientInfo, seconds: number): Json {
     prefixes: prefixes.map((each) => ({
       prefix: keyToBytes(each.prefix),
       requests_per_second: each.requests / seconds,
+      bytes_per_second: each.bytes / seconds,
+      keys_scanned_per_second: each.keysScanned / seconds,
     })),
+    ...(hotKey !== undefined && {
+      hot_key: {
+        key: keyToBytes(hotKey.key),
+        truncated: hotKey.truncated,
+        requests_per_second: hotKey.requests / seconds,
+        bytes_per_second: hotKey.bytes / seconds,
+      },
+    }),
   })
   return {
     id: client.id,
@@ -172,6 +200,7 @@ function clientJson(client: ClientInfo, seconds: number): Json {
     reads: trafficJson(client.reads),
     writes: trafficJson(client.writes),
     memory_bytes: client.memoryBytes,
+    rejected_per_second: client.rejectedRequests / seconds,
     blocked_seconds: client.blockedSeconds,
     ...(client.notBlockedOn.length > 0 && { not_blocked_on: client.notBlockedOn }),
   }

@@ -4,13 +4,13 @@ import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../ope
 import { Block, Disconnect, Unblock } from '../dialogs/clients.tsx'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatQuantity, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'
-import { type ClientInfo, type ClientList, listClients, type Traffic } from '../server/clients.ts'
+import { type ClientInfo, type ClientList, listClients, type Traffic, type Work } from '../server/clients.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { ClientDetail, listMissing } from '../ui/author.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Card, Empty, Heading, KeyText, Notice, Share } from '../ui/parts.tsx'
+import { Badge, Card, Empty, folderUrl, Heading, KeyText, keyUrl, Notice, Share } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const pollMs = 2000
@@ -54,23 +54,58 @@ function Identity(client: ClientInfo) {
   )
 }
 
-/** Each prefix links to `screen`. */
-function Rates({ traffic = {}, seconds, screen }: { traffic: Traffic | undefined; seconds: number; screen: string }) {
-  const requests = int64ToNumber(traffic.requests)
-  const bytes = int64ToNumber(traffic.bytes)
-  const scanned = int64ToNumber(traffic.keys_scanned)
-  if (requests + bytes + scanned === 0) return <>–</>
+/** Omits what the samples have not measured. */
+function formatWork({ requests, bytes, keys_scanned }: Work, seconds: number): string {
+  return [
+    requests && `${formatRounded(int64ToNumber(requests) / seconds)}/s`,
+    bytes && `${formatSize(int64ToNumber(bytes) / seconds)}/s`,
+    keys_scanned && `${formatRounded(int64ToNumber(keys_scanned) / seconds)} keys scanned/s`,
+  ]
+    .filter((part) => part !== undefined)
+    .join(', ')
+}
+
+interface RatesProps {
+  readonly traffic: Traffic | undefined
+  readonly seconds: number
+  readonly prefixUrlOf: (prefix: Bytes) => string
+}
+
+function Rates({ traffic = {}, seconds, prefixUrlOf }: RatesProps) {
+  const total = formatWork(traffic, seconds)
+  if (total === '') return <>–</>
+  const { prefixes = [], hot_key: hot } = traffic
+  const hotKey = decodeBase64(hot?.key)
   return (
     <div>
-      {formatRounded(requests / seconds)}/s, {formatSize(bytes / seconds)}/s
-      {scanned > 0 && <small>{formatRounded(scanned / seconds)} keys scanned/s</small>}
-      {traffic.prefixes?.map(({ prefix }) => (
+      {total}
+      {prefixes.map(({ prefix, ...work }) => (
         <small key={prefix}>
-          <a href={buildPageUrl(screen, decodeBase64(prefix))}>
+          <a href={prefixUrlOf(decodeBase64(prefix))}>
             {prefix ? <KeyText bytes={decodeBase64(prefix)} /> : 'no prefix'}
-          </a>
+          </a>{' '}
+          {formatWork(work, seconds)}
         </small>
       ))}
+      {hot && (
+        <small>
+          <Badge tone="warn">hot key</Badge>{' '}
+          <a href={hot.truncated ? folderUrl(hotKey) : keyUrl(hotKey)}>
+            <KeyText bytes={hotKey} />
+          </a>{' '}
+          {formatWork(hot, seconds)}
+        </small>
+      )}
+    </div>
+  )
+}
+
+function Load({ client, total, seconds }: { client: ClientInfo; total: number; seconds: number }) {
+  const rejected = int64ToNumber(client.rejected_requests)
+  return (
+    <div>
+      <Share part={int64ToNumber(client.load)} whole={total} />
+      {rejected > 0 && <small>{formatRounded(rejected / seconds)} requests/s rejected</small>}
     </div>
   )
 }
@@ -108,9 +143,11 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
         empty={empty}
         columns={{
           Client: (client) => <Identity {...client} />,
-          Load: ({ load }) => <Share part={int64ToNumber(load)} whole={totalLoad} />,
-          Writes: ({ writes }) => <Rates traffic={writes} seconds={seconds} screen="changes" />,
-          Reads: ({ reads }) => <Rates traffic={reads} seconds={seconds} screen="keys" />,
+          Load: (client) => <Load client={client} total={totalLoad} seconds={seconds} />,
+          Writes: ({ writes }) => (
+            <Rates traffic={writes} seconds={seconds} prefixUrlOf={(prefix) => buildPageUrl('changes', prefix)} />
+          ),
+          Reads: ({ reads }) => <Rates traffic={reads} seconds={seconds} prefixUrlOf={folderUrl} />,
           Waiting: (client) => <Waiting client={client} seconds={seconds} />,
           Connections: ({ connections = 0, watchers = 0, members = [], memory_bytes }) => (
             <div>
@@ -122,7 +159,9 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
           Actions: (client) => <ClientActions {...client} />,
         }}
       />
-      {more && path === '' && <p class="more muted">Only the {clientsListed} heaviest are shown.</p>}
+      {more && path === '' && (
+        <p class="more muted">Only the {clientsListed} heaviest and the blocked clients are shown.</p>
+      )}
     </>
   )
 }

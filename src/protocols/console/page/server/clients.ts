@@ -9,12 +9,17 @@ export interface MissingMember {
 }
 
 /** Totals for the list's `window_seconds`. */
-export interface Traffic {
+export interface Work {
   readonly requests?: Int64
   readonly bytes?: Int64
-  readonly wait_ms?: Int64
   readonly keys_scanned?: Int64
-  readonly prefixes?: readonly { readonly prefix?: Base64; readonly requests?: Int64 }[]
+}
+
+export interface Traffic extends Work {
+  readonly wait_ms?: Int64
+  /** The heaviest first. */
+  readonly prefixes?: readonly (Work & { readonly prefix?: Base64 })[]
+  readonly hot_key?: Work & { readonly key?: Base64; readonly truncated?: boolean }
 }
 
 export interface ClientInfo {
@@ -31,6 +36,8 @@ export interface ClientInfo {
   readonly load?: Int64
   readonly memory_bytes?: Int64
   readonly blocked_seconds?: number
+  /** The requests that a block has rejected. They are not part of the traffic or the load. */
+  readonly rejected_requests?: Int64
   /** The members that serve a blocked client nevertheless. */
   readonly not_blocked_on?: readonly string[]
 }
