@@ -8,6 +8,7 @@ const checks: Readonly<Record<CheckName, readonly [warning: string, critical: st
   endpoints: ['A given endpoint returns no status, or is not a member', 'The endpoints have different cluster IDs or origins. No other check runs then'],
   directory: ['', 'A member rejects a peer, because one of them is on the [wrong data directory](../runbooks.md#wrong-data-directory)'],
   size: ['Exactly two voters', ''],
+  load: ["[One client](../runbooks.md#one-client-overloads-the-cluster) causes most of the load of a member that waits for its disk, CPU or memory. Only a note if the member is merely busy. Names the client and its prefix, for users with the root role", ''],
   learners: ['Only a note: a member is a learner, and whether it has caught up', ''],
   regions: ['A voting [region](../runbooks.md#region-down) is down, or cannot be shown to vote', ''],
   leader: ["Members disagree on the leader, or it changed more than three times in the last hour. A member's first hour also allows for its start and a rolling restart", 'No leader'],

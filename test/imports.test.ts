@@ -75,8 +75,9 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   [cluster]: [raft, engine],
   [etcdDatabase]: [mvcc, 'state/lease', cluster, engine, etcdFiles, io],
   [scraping]: ['client', io, tls],
-  [doctor]: [scraping, cluster, raft],
   [keyFiles]: [],
+  // `doctor` escapes a prefix as the console does.
+  [doctor]: [scraping, cluster, raft, keyFiles],
   // A declaration is validated by the rules that the members apply.
   [access]: [keyFiles, 'state/auth', 'state/prefix-quota', commandLine],
   // TLS is for the tunnel through a proxy.

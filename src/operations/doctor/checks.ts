@@ -18,12 +18,14 @@ import { endpoints } from './endpoints.ts'
 import { type Evidence, groupMembersByHash } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding, type Severity } from './finding.ts'
 import { findDirectoryMismatches, history, keptData } from './history.ts'
+import { load } from './load.ts'
 import { checkedMetrics, hoursUp, readRelease } from './member-metrics.ts'
 import { explainNoSpace } from './no-space.ts'
 import { quorum } from './quorum.ts'
 import { votingRegions } from './region-quorum.ts'
 import { assessReplica } from './replica.ts'
 import { network, sick } from './sick.ts'
+import { eventLoopWarnPercent } from './strain.ts'
 
 type DoctorCheck = (evidence: Evidence) => readonly Finding[]
 
@@ -36,6 +38,7 @@ export const checks: readonly DoctorCheck[] = [
   endpoints,
   ({ view }) => findDirectoryMismatches(view),
   size,
+  load,
   leader,
   learners,
   alarms,
@@ -311,8 +314,6 @@ function defrag({ view: { members } }: Evidence): readonly Finding[] {
   if (wasteful.length > 0 || reachable.length === 0) return wasteful
   return [clusterFinding(check, 'ok', 'no defragmentation is needed')]
 }
-
-const eventLoopWarnPercent = 90
 
 function cpu({ view: { members } }: Evidence): readonly Finding[] {
   const check = 'cpu'

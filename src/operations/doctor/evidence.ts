@@ -1,5 +1,6 @@
 /** The input to the `doctor` checks. It is gathered up front, so that the checks are pure functions. */
 import { hexId } from '../../base/bytes.ts'
+import type { ClientListResponse } from '../../generated/keelson/clients.ts'
 import type { ReplicaStatus } from '../../generated/keelson/replica.ts'
 import type { ScrubStatus } from '../../generated/keelson/scrub.ts'
 import type { ClusterView } from './cluster-view.ts'
@@ -31,6 +32,9 @@ export interface ReplicaEvidence {
   readonly trouble?: string
 }
 
+/** The heaviest clients, or why they could not be listed. */
+export type ClientEvidence = Pick<ClientListResponse, 'clients' | 'windowSeconds'> | { readonly trouble: string }
+
 export interface Evidence {
   readonly view: ClusterView
   readonly certificates: readonly CertificateEvidence[]
@@ -39,6 +43,8 @@ export interface Evidence {
   /** The results of `--scrub`, by member ID. */
   readonly scrubs?: ReadonlyMap<bigint, ScrubStatus> | undefined
   readonly replica?: ReplicaEvidence
+  /** Undefined for etcd, and in the console, where all users share the findings. */
+  readonly clients?: ClientEvidence | undefined
   /** The local time, in Unix milliseconds. */
   readonly nowMs: number
 }

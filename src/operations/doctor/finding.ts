@@ -12,6 +12,7 @@ export type CheckName =
   | 'endpoints'
   | 'directory'
   | 'size'
+  | 'load'
   | 'learners'
   | 'regions'
   | 'leader'

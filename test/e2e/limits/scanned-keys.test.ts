@@ -6,6 +6,7 @@ import { ExplorerService } from '../../../src/generated/keelson/explorer.ts'
 import { methods, TestClient } from '../../support/client.ts'
 import { eventually } from '../../support/eventually.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
+import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 
 const put = (key: string): RequestOpInit => ({ request: { case: 'requestPut', value: { key } } })
@@ -41,4 +42,12 @@ test('a client is charged for the keys that its requests scan', async () => {
       return true
     })
   }
+  await eventually('doctor and clients name the client and the prefix of a heavy scan', async () => {
+    for (let i = 0; i < 20; i++) await client.call(methods.range, { ...all, ...newest })
+    const ctl = async (command: string) => (await runKeelsonctl([`--endpoints=${server.endpoint}`, command])).stdout
+    const [doctor, clients] = await Promise.all([ctl('doctor'), ctl('clients')])
+    assert.match(doctor, /load +address:127\.0\.0\.1 causes \d+ % of the load on .* keys\/s, \d+ % of that under k$/m)
+    assert.match(clients, /^ {2}reads: +k \(.*scanned\/s\)$/m)
+    return true
+  })
 })

@@ -10,7 +10,7 @@ import { ClusterObserver } from '../shared/cluster-observer.ts'
 import { command } from '../shared/command.ts'
 import { omitZeroValues } from '../shared/json.ts'
 import type { Session } from '../shared/session.ts'
-import { gatherCertificates, gatherHashes, gatherReplica } from './gather.ts'
+import { gatherCertificates, gatherClients, gatherHashes, gatherReplica } from './gather.ts'
 import { checkRelease } from './release.ts'
 import { scrubMembers } from './scrub.ts'
 import { diagnoseStalledLogin } from './stalled-login.ts'
@@ -29,7 +29,8 @@ export const doctor = command({
   usage: 'doctor [options]',
   summary: 'Checks the cluster for problems and recommends fixes',
   description: `Queries all members and checks quorum and fault tolerance, cluster size, leader, alarms, replication lag, quota usage,
-disk latency, damaged files, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. With --hash
+disk latency, damaged files, CPU load, versions, clocks, certificate expiry, open files and the state of a replica. For a user
+with the root role, it names a client that causes most of a busy member's load, and that client's prefix. With --hash
 it also checks that all members, and a cluster that they follow or feed, hold the same data, which reads the whole database.
 With --scrub, one member after another verifies the checksums in all of its files. One endpoint is enough: a member
 that cannot be reached from here is checked through the members that can. On Kubernetes, the plugin also checks the
@@ -80,6 +81,7 @@ async function checkMembers(
   const evidence = {
     view,
     scrubs,
+    clients: await gatherClients(client, view, timeoutMs),
     certificates: await gatherCertificates(view, { ...access, path: globals.cert || 'this client' }, timeoutMs),
     hashes: flags.hash ? await gatherHashes(client, view, timeoutMs) : undefined,
     replica: await gatherReplica(client, view, { verify: flags.hash, timeoutMs }),

@@ -3,9 +3,15 @@ import { X509Certificate } from 'node:crypto'
 import { causeMessage } from '../../../base/error-message.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client, TlsOptions } from '../../../client/index.ts'
+import { ClientsService } from '../../../generated/keelson/clients.ts'
 import { ReplicaService } from '../../../generated/keelson/replica.ts'
 import { type ClusterView, isDirectlyReachable } from '../../../operations/doctor/cluster-view.ts'
-import type { CertificateEvidence, MemberHash, ReplicaEvidence } from '../../../operations/doctor/evidence.ts'
+import type {
+  CertificateEvidence,
+  ClientEvidence,
+  MemberHash,
+  ReplicaEvidence,
+} from '../../../operations/doctor/evidence.ts'
 import { Code } from '../../../rules/errors.ts'
 import { getLag, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
 import { fetchCertificate, type MemberAccess } from '../shared/member-http.ts'
@@ -72,6 +78,31 @@ export async function gatherHashes(
       return { memberId: member.id, hash, revision, compactRevision, isEmpty: count === 0 }
     }),
   )
+}
+
+/** Each member has at most one client that causes most of its load, and that client is near the top of the list. */
+const gatheredClients = 20
+
+/** Lists the heaviest clients of all members. The member rejects the call unless the user has the root role. */
+export async function gatherClients(
+  client: Client,
+  view: ClusterView,
+  timeoutMs: number,
+): Promise<ClientEvidence | undefined> {
+  // A member without a leader would wait for one to validate the login, and other checks report that problem.
+  const source = view.members.find(
+    (each) => isDirectlyReachable(each) && !each.member.isLearner && each.status?.leader !== 0n,
+  )
+  if (source === undefined) return undefined
+  try {
+    const options = { endpoint: source.endpoint, timeoutMs }
+    return await client.call(ClientsService.methods.clientList, { limit: gatheredClients }, options)
+  } catch (error) {
+    const code = codeOf(error)
+    if (code === undefined) throw error
+    // etcd does not have this service.
+    return code === Code.Unimplemented ? undefined : { trouble: causeMessage(error) }
+  }
 }
 
 /** Fetches the leader's replica status. With `verify`, the leader compares hashes if it is copying revisions. */

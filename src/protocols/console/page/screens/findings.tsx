@@ -11,10 +11,10 @@ function sentenceOf({ member, finding }: ClusterFinding): string {
 }
 
 /** Links to the screen that shows the cause of a finding, if that is not the member's page. */
-function NextStep({ check, finding }: ClusterFinding) {
+function NextStep({ check, finding, advice = '' }: ClusterFinding) {
   if (check === 'quota' || check === 'memory' || finding.startsWith('NOSPACE'))
     return <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
-  const isLoad = check === 'cpu' || check === 'overload'
+  const isLoad = check === 'cpu' || check === 'overload' || (check === 'disk' && advice.includes('keelsonctl clients'))
   return isLoad && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
 }
 
