@@ -98,6 +98,22 @@ test('the permit waits for a pod that has only just stopped, or that returns wit
   assert.equal(plan(draw({ ...drawing, slots: 'wwF' })).step?.kind, 'restore')
 })
 
+test('the wait for a stopped pod or a leftover volume is progress, and only a pod that may run gets a warning', () => {
+  const drawing = { status, record: { ...record, volumeId: 'volume-0' } }
+  const stopped = { stoppedForMs: 1000, silentForMs: 3_600_000 }
+  const gone = { ...stopped, pod: undefined }
+  const silent = { ...stopped, stoppedForMs: undefined }
+  for (const [replicas, more, expected] of [
+    [2, { 2: gone, 3: gone }, /^Normal Restoring .*k-2 .* A scale-down has left its volume/],
+    [4, { 2: stopped, 3: gone }, /^Normal Restoring waiting for k-2 to restart$/],
+    [2, { 2: gone, 3: silent }, /^Warning RestoreHeld k-3 does not respond/],
+  ] as const) {
+    const { step, notices } = plan(draw({ ...drawing, slots: 'ww..', replicas, more }))
+    assert.equal(step, undefined)
+    assert.match(notices.map(({ type, reason, message }) => `${type} ${reason} ${message}`).join('\n'), expected)
+  }
+})
+
 test('a request with an invalid field is rejected', () => {
   const map = { version: '1', data: { [restoreRequestKey]: JSON.stringify({ ...request, id: undefined }) } }
   assert.throws(() => readRestoreRequest(map), /id must be a string in hex, but is missing. Remove the key/)

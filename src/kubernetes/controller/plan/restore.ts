@@ -16,7 +16,7 @@
  *  2. Only the volume in the record may bootstrap. A volume that loses this right is listed, because its permit may be in flight.
  *  3. The controller stops no member before a permit unless a pod has the snapshot.
  */
-import { assert } from '../../../base/assert.ts'
+import { assert, defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { isReplaced } from '../../../platform/kubernetes/replaced-ids.ts'
 import { type Decision, type Notice, warning } from '../model/actions.ts'
@@ -78,14 +78,9 @@ function continueRestore(observed: ObservedState, set: ObservedSet, record: Boot
     return recordRestore(observed, record, 'another pod has old data')
   const retirement = retireNext(observed, set, holder.ordinal)
   if (retirement !== undefined) return retirement
-  const unfenced = findUnfenced(observed, stoppedAfterMs)
-  if (unfenced !== undefined) {
-    const isOverdue = (observed.byOrdinal.get(unfenced)?.silentForMs ?? 0) >= awayAfterMs
-    const notice = isOverdue
-      ? warning('RestoreHeld', `${record.nonce}/${unfenced}`, describeUnfenced(set, unfenced))
-      : progress(`waiting for ${set.name}-${unfenced} to restart`)
-    return { notices: [notice] }
-  }
+  // A pod that may be running comes first, because only that wait can need an operator.
+  const unfenced = findUnfenced(observed, 0) ?? findUnfenced(observed, stoppedAfterMs)
+  if (unfenced !== undefined) return { notices: [unfencedNotice(observed, set, record, unfenced)] }
   const { ordinal: slot, volumeId } = holder
   const loading = describeLoading(set, slot)
   if (volumeId !== record.volumeId) return recordRestore(observed, { ...record, slot, volumeId }, loading)
@@ -116,6 +111,22 @@ function retireNext(observed: ObservedState, set: ObservedSet, holder: number | 
   if (pod === undefined) return undefined
   const notices = [progress(`${set.name}-${pod.ordinal} stops, and keeps its old data`)]
   return { step: { kind: 'retire', slot: pod.ordinal, volumeId: pod.volumeId }, notices }
+}
+
+/** The wait for a stopped or deleted pod ends by itself, however long that pod has been silent. */
+function unfencedNotice(
+  observed: ObservedState,
+  set: ObservedSet,
+  { nonce }: BootstrapRecord,
+  ordinal: number,
+): Notice {
+  const { pod, stoppedForMs, silentForMs } = defined(observed.byOrdinal.get(ordinal), 'an unfenced pod was observed')
+  const name = `${set.name}-${ordinal}`
+  if (pod === undefined && !isDesiredOrdinal(set, ordinal))
+    return progress(`confirming that ${name} stays stopped. A scale-down has left its volume, which keeps its data`)
+  if (stoppedForMs === undefined && silentForMs >= awayAfterMs)
+    return warning('RestoreHeld', `${nonce}/${ordinal}`, describeUnfenced(set, ordinal))
+  return progress(`waiting for ${name} to restart`)
 }
 
 function missingHolderNotice({ byOrdinal }: ObservedState, set: ObservedSet, record: BootstrapRecord): Notice {
