@@ -20,9 +20,11 @@ A removal cannot be undone, so save the data first:
 
 async function findKeptData(dataDir: string): Promise<KeptData[]> {
   if (dataDir === '') throw badArguments('--data-dir is required')
-  if ((await realFiles.stat(memberDirectory(dataDir))) === undefined)
+  const kept = await listKeptData(realFiles, dataDir)
+  // A pod that has set its data aside has no member's directory until it joins again.
+  if (kept.length === 0 && (await realFiles.stat(memberDirectory(dataDir))) === undefined)
     throw badArguments(`${dataDir} is not a data directory: ${memberDirectory(dataDir)} does not exist`)
-  return listKeptData(realFiles, dataDir)
+  return kept
 }
 
 const list = command({

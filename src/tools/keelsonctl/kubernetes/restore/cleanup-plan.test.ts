@@ -32,6 +32,8 @@ function backup(origin: Origin, revision = 5, kind: BackupItem['kind'] = 'snapsh
 const all = [backup(a), backup(restored), backup(copy)]
 const kept = (...names: string[]) => names.map((name) => ({ pod: 'k-0', name, bytes: 1 }))
 
+const noFacts: CleanupFacts = { origin: restored, replacedIds: [], kept: [], backups: [], isSourceGone: false }
+
 // biome-ignore format: a table
 const cases: [name: string, facts: Partial<CleanupFacts>, deleted: string, reasons: RegExp][] = [
   ['only the kept data of a replaced cluster is deleted', { replacedIds: ['ca'], kept: kept('kept-ca.1', 'kept-ca2.1', 'member/state.diverged.1') }, 'kept-ca.1', /no restore/],
@@ -53,18 +55,23 @@ const cases: [name: string, facts: Partial<CleanupFacts>, deleted: string, reaso
 
 for (const [name, facts, deleted, reasons] of cases) {
   test(name, () => {
-    const plan = planCleanup({
-      origin: restored,
-      replacedIds: [],
-      kept: [],
-      backups: [],
-      isSourceGone: false,
-      ...facts,
-    })
+    const plan = planCleanup({ ...noFacts, ...facts }, [])
     assert.equal([...plan.kept, ...plan.backups].map((each) => each.name).join(), deleted)
     assert.match(plan.staying.map(({ reason }) => reason).join(), reasons)
   })
 }
+
+test('a volume that a scale-down has left is listed with its kept data, and nothing on it is deleted', () => {
+  const plan = planCleanup({ ...noFacts, replacedIds: ['ca'], kept: kept('kept-ca.1') }, [
+    { claim: 'data-k-3', kept: [{ name: 'kept-ca.1', bytes: 1 }] },
+    { claim: 'data-k-4', kept: [] },
+  ])
+  assert.deepEqual(plan.kept, kept('kept-ca.1'))
+  assert.deepEqual(
+    plan.staying.map(({ name }) => name),
+    ['the volume data-k-3', 'kept-ca.1 of data-k-3', 'the volume data-k-4'],
+  )
+})
 
 test('a pod deletes only what the preview has seen, and never the last or an own backup', () => {
   const select = (found: BackupItem[], listed = a) => selectListed(found, { originId: 'b', backups: [backup(listed)] })

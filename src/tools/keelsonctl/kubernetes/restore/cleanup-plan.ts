@@ -7,6 +7,7 @@
  *  3. That history must have been stopped, or be this cluster's source, which the user says is gone. Silence is no evidence.
  *  4. The past of another cluster in the target stays.
  *  5. Generations stay until this cluster has one of its own.
+ *  6. A volume without a pod stays, with its kept data.
  *
  * Example: a restore in place replaces A with B, and a drill C is installed from B's backups into the same target. B may delete
  * A's backups until C saves one. C deletes neither B's backups (rule 3) nor A's (rule 4).
@@ -23,6 +24,12 @@ export interface KeptItem {
   readonly pod: string
   readonly name: string
   readonly bytes: number
+}
+
+/** A volume that a scale-down has left. */
+export interface LeftoverVolume {
+  readonly claim: string
+  readonly kept: readonly Omit<KeptItem, 'pod'>[]
 }
 
 export interface BackupItem extends Backup {
@@ -49,7 +56,7 @@ export interface CleanupPlan {
 /** Each item with the reason why it stays, or with undefined if it is deleted. */
 type Verdicts<T> = (readonly [T, string | undefined])[]
 
-export function planCleanup(facts: CleanupFacts): CleanupPlan {
+export function planCleanup(facts: CleanupFacts, leftovers: readonly LeftoverVolume[]): CleanupPlan {
   const kept = judgeKept(facts)
   const backups = judgeBackups(facts)
   const deleted = <T>(verdicts: Verdicts<T>): T[] =>
@@ -57,7 +64,15 @@ export function planCleanup(facts: CleanupFacts): CleanupPlan {
   const staying = [...kept, ...backups].flatMap(([item, reason]) =>
     reason === undefined ? [] : [{ name: nameItem(item), reason }],
   )
-  return { kept: deleted(kept), backups: deleted(backups), staying }
+  return { kept: deleted(kept), backups: deleted(backups), staying: [...staying, ...leftovers.flatMap(listLeftover)] }
+}
+
+/** The volume itself is listed too, because its former member's data becomes kept data only when a pod uses it again. */
+function listLeftover({ claim, kept }: LeftoverVolume): CleanupPlan['staying'] {
+  return [
+    { name: `the volume ${claim}`, reason: 'a scale-down has left it. Deleting that claim deletes all of its data' },
+    ...kept.map(({ name }) => ({ name: `${name} of ${claim}`, reason: 'no pod uses that volume' })),
+  ]
 }
 
 export function nameItem(item: KeptItem | BackupItem): string {

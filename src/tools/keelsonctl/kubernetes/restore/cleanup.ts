@@ -14,6 +14,7 @@ import {
   planCleanup,
 } from './cleanup-plan.ts'
 import { beforeAnyChange, type ConfirmationFlags, confirm, deriveCode } from './confirmation.ts'
+import { inspectLeftoverVolumes } from './leftover-volumes.ts'
 import { startReaderPod } from './reader-pod.ts'
 import { type ControllerState, readControllerState } from './request.ts'
 import { type BackupDeletion, type TargetKind, targetKinds, targetSurvey } from './results.ts'
@@ -35,7 +36,8 @@ interface Observation extends CleanupFacts {
 export async function cleanUp(site: Site, flags: CleanupFlags): Promise<void> {
   const { session, signal } = site
   const observed = await beforeAnyChange(signal, observe(site, flags))
-  const plan = planCleanup(flags['keep-backups'] ? { ...observed, backups: [] } : observed)
+  const leftovers = await beforeAnyChange(signal, inspectLeftoverVolumes(site))
+  const plan = planCleanup(flags['keep-backups'] ? { ...observed, backups: [] } : observed, leftovers)
   const names = [...plan.kept, ...plan.backups].map(nameItem)
   await session.out(describePlan(plan))
   const result = { changed: false, delete: names, keep: plan.staying }

@@ -112,7 +112,8 @@ export const cleanup = command({
   usage: 'cleanup [--dry-run]',
   summary: 'Deletes the data and the backups that a restore on Kubernetes has replaced',
   description: `Lists the kept data, the snapshots and the archive generations of the clusters that this release has replaced, asks for a
-confirmation code, and deletes them. This cannot be undone. Anything else stays, and is listed with the reason.
+confirmation code, and deletes them. This cannot be undone. Anything else stays, and is listed with the reason,
+including the volumes that a scale-down has left and their kept data.
 
 The cluster must be healthy. The command backs it up first if it has no snapshot, and again after deleting snapshots.
 After an interruption, run the command again.

@@ -3,7 +3,14 @@
  *
  * While it runs, it ties a ReadWriteOnce volume to its node. It therefore exits by itself once the command stops sending heartbeats.
  */
-import { CoreV1Api, type V1Pod, type V1PodSpec, type V1PodTemplateSpec, type V1Volume } from '@kubernetes/client-node'
+import {
+  CoreV1Api,
+  type V1Pod,
+  type V1PodSpec,
+  type V1PodTemplateSpec,
+  type V1Volume,
+  type V1VolumeMount,
+} from '@kubernetes/client-node'
 import { defined } from '../../../../base/assert.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { ExitCode, Failure } from '../../../../platform/command-line/failure.ts'
@@ -18,6 +25,11 @@ export interface ReaderPod extends AsyncDisposable {
   readonly runner: Runner
 }
 
+interface DataVolume {
+  readonly mount: V1VolumeMount
+  readonly volume: V1Volume
+}
+
 const readerLabel = 'keelson/reader-of'
 const container = 'reader'
 const heartbeatFile = '/tmp/heartbeat'
@@ -28,7 +40,7 @@ const pollMs = 500
 export async function startReaderPod(
   site: Site,
   template: V1PodTemplateSpec,
-  { mayDelete = false } = {},
+  { mayDelete = false, startTimeoutMs = podStartTimeoutMs } = {},
 ): Promise<ReaderPod> {
   const { session, signal, namespace, statefulSet } = site
   const pods = await listPods(namespace)
@@ -39,7 +51,7 @@ export async function startReaderPod(
     core.createNamespacedPod({ namespace, body }),
   )
   const place = { pod: pod.metadata?.name ?? '', container }
-  await waitUntilRunning(site, place.pod).catch(async (error: unknown) => {
+  await waitUntilRunning(site, place.pod, startTimeoutMs).catch(async (error: unknown) => {
     await deletePod(site, pod)
     throw error
   })
@@ -68,22 +80,38 @@ export async function startReaderPod(
  */
 export async function volumeTemplate(
   site: Site,
-  { pod, container, dataDir }: SiteMember,
+  member: SiteMember,
 ): Promise<{ readonly template: V1PodTemplateSpec; readonly hasVolume: boolean }> {
-  const podSpec = defined(pod.spec, 'a member pod has a spec')
+  const data = findDataVolume(member)
+  const hasVolume = data !== undefined && (await isShareable(site, data.volume))
+  return { template: memberTemplate(member, hasVolume ? [data] : []), hasVolume }
+}
+
+/** A template that mounts another claim in the place of the member's volume. */
+export function claimTemplate(member: SiteMember, claimName: string): V1PodTemplateSpec {
+  const { mount } = defined(findDataVolume(member), 'a release with claims mounts them')
+  return memberTemplate(member, [{ mount, volume: { name: mount.name, persistentVolumeClaim: { claimName } } }])
+}
+
+/** The volume that holds the member's data directory. */
+export function findDataVolume({ pod, container, dataDir }: SiteMember): DataVolume | undefined {
   const mount = container.volumeMounts?.find(({ mountPath }) => `${dataDir}/`.startsWith(`${mountPath}/`))
-  const volume = podSpec.volumes?.find((each) => each.name === mount?.name)
-  const hasVolume = mount !== undefined && volume !== undefined && (await isShareable(site, volume))
+  const volume = pod.spec?.volumes?.find((each) => each.name === mount?.name)
+  return mount && volume && { mount, volume }
+}
+
+function memberTemplate({ pod, container }: SiteMember, data: readonly DataVolume[]): V1PodTemplateSpec {
+  const podSpec = defined(pod.spec, 'a member pod has a spec')
   const resources = { limits: { ...container.resources?.limits }, requests: { cpu: '10m', memory: '64Mi' } }
-  const volumeMounts = [...(hasVolume ? [mount] : []), { name: 'tmp', mountPath: '/tmp' }]
+  const volumeMounts = [...data.map(({ mount }) => mount), { name: 'tmp', mountPath: '/tmp' }]
   const spec = {
     ...pick(podSpec, 'securityContext', 'serviceAccountName', 'imagePullSecrets', 'tolerations'),
     containers: [
       { ...pick(container, 'name', 'image', 'imagePullPolicy', 'securityContext'), resources, volumeMounts },
     ],
-    volumes: [...(hasVolume ? [volume] : []), { name: 'tmp', emptyDir: {} }],
+    volumes: [...data.map(({ volume }) => volume), { name: 'tmp', emptyDir: {} }],
   }
-  return { template: { spec }, hasVolume }
+  return { spec }
 }
 
 /** False also if the user may not read the claim, because a pod that cannot mount its volume stays pending. */
@@ -166,7 +194,11 @@ function describeReaderPod(
   }
 }
 
-async function waitUntilRunning({ namespace, statefulSet, signal, kubectl }: Site, name: string): Promise<void> {
+async function waitUntilRunning(
+  { namespace, statefulSet, signal, kubectl }: Site,
+  name: string,
+  timeoutMs: number,
+): Promise<void> {
   for (const startMs = realClock.monotonicMs(); ; await sleep(realClock, pollMs, signal)) {
     signal.throwIfAborted()
     const pod = (await listPods(namespace, `${readerLabel}=${statefulSet}`)).find(
@@ -177,7 +209,7 @@ async function waitUntilRunning({ namespace, statefulSet, signal, kubectl }: Sit
         ? { message: 'it was stopped', isPermanent: true }
         : findStartProblem(pod, container)
     if (problem === undefined) return
-    if (!problem.isPermanent && realClock.monotonicMs() - startMs < podStartTimeoutMs) continue
+    if (!problem.isPermanent && realClock.monotonicMs() - startMs < timeoutMs) continue
     throw new Failure(
       ExitCode.Error,
       `the temporary pod did not start: ${problem.message}. See ${kubectl} events --for pod/${name}`,

@@ -3,9 +3,14 @@ import { type ShapeOf, shape } from '../../../../base/shape.ts'
 
 const { boolean, count, hex, list, number, object, optional, string } = shape
 
+const keptData = list(object({ name: string, bytes: count }))
+
+/** The output of `kept list`. */
+export const keptListing = object({ kept: keptData })
+
 export const volumeReport = object({
   freeBytes: number,
-  kept: list(object({ name: string, bytes: count })),
+  kept: keptData,
   /** Absent if the pod runs no member. */
   revision: optional(count),
 })
