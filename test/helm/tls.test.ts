@@ -85,6 +85,42 @@ test('members accept only their own key while the peer port trusts listed CAs', 
   assert.match(JSON.stringify(await render(`tls.peer.trustedCas=${peerCa.cert}`)), /KEELSON_PEER_REQUIRE_SAME_KEY/)
 })
 
+test('cert-manager issues a certificate for each generated Secret, and names only a user without a password', {
+  skip,
+}, async () => {
+  const users =
+    'auth.enabled=true,auth.users.shop.roles={a},auth.users.Api.certificate=true,auth.users.own.existingSecret=own'
+  const required = `${users},tls.client.requireCertificate=true`
+  const listIssued = async (set: string) => {
+    const manifests = await render(set)
+    const role = JSON.stringify(manifests.find(({ kind }) => kind === 'Role'))
+    return manifests
+      .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/component'] === 'user')
+      .map((certificate) => {
+        const { secretName, commonName } = at<{ secretName: string; commonName?: string }>(certificate, 'spec')
+        assert.ok(role.includes(`"${secretName}"`), `the controller cannot read ${secretName}`)
+        return `${secretName} ${commonName} ${at(certificate, 'spec', 'issuerRef', 'name')}`
+      })
+      .toSorted()
+  }
+  const [own, shared, optional] = await Promise.all([
+    listIssued(required),
+    listIssued(`${required},tls.certManager.issuerRef.name=company`),
+    listIssued('auth.enabled=true,auth.users.shop.roles={a}'),
+  ])
+  assert.deepEqual(own, [
+    'keelson-root--tls undefined keelson-client',
+    'keelson-user-api--tls Api keelson-client',
+    'keelson-user-shop--tls undefined keelson-client',
+  ])
+  assert.deepEqual(shared, [
+    'keelson-root--tls keelson-password-login company',
+    'keelson-user-api--tls Api company',
+    'keelson-user-shop--tls keelson-password-login company',
+  ])
+  assert.deepEqual(optional, [])
+})
+
 test('the notes warn that an issuer from issuerRef can sign a login for root', { skip }, async () => {
   const certificates = 'tls.client.requireCertificate=true'
   const issuer = 'tls.certManager.issuerRef.name=company'

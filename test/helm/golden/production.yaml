@@ -228,7 +228,7 @@ rules:
     verbs: [get, patch]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: ["reports","keelson-root","keelson-client-tls","keelson-client-ca","keelson-peer-ca","keelson-peer-tls"]
+    resourceNames: ["reports","keelson-root","keelson-user-shop--tls","keelson-client-tls","keelson-client-ca","keelson-peer-ca","keelson-peer-tls"]
     verbs: [get]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
@@ -478,13 +478,13 @@ metadata:
     keelson/volume-size: "50Gi"
     keelson/volume-access-modes: "ReadWriteOncePod"
     keelson/volume-class: "fast"
-    keelson/access: "{\"connection\":{\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"rootCopy\":\"keelson-root-copy\",\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
+    keelson/access: "{\"connection\":{\"certificateSuffix\":\"--tls\",\"endpoints\":\"https://keelson.keelson.svc:2379\",\"tlsSecret\":\"keelson-client-tls\"},\"declaration\":{\"auth\":{\"enabled\":true,\"roles\":{\"readers\":{\"permissions\":[{\"access\":\"read\",\"prefix\":\"/catalog/\"}]}},\"users\":{\"reports\":{\"roles\":[\"readers\"]},\"shop\":{\"permissions\":[{\"access\":\"readwrite\",\"prefix\":\"/shop/\"}],\"roles\":[\"readers\"]}}},\"owner\":\"kubernetes\",\"quotas\":{\"/shop/\":{\"bytes\":\"1Gi\",\"keys\":1000000}}},\"rootCopy\":\"keelson-root-copy\",\"secrets\":{\"reports\":{\"generate\":false,\"key\":\"etcd\",\"name\":\"reports\"},\"root\":{\"generate\":false,\"key\":\"password\",\"name\":\"keelson-root\"},\"shop\":{\"generate\":true,\"key\":\"password\",\"name\":\"keelson-user-shop\"}}}"
     keelson/authorities: client=certManager,peer=certManager
     keelson/certificates: keelson-peer,keelson-client
     keelson/backup-cronjob: keelson-backup
     keelson/managed-updates: 'true'
     # The controller repeats this digest in keelson/health. A changed annotation does not raise the generation.
-    keelson/settings-digest: "28454074f0"
+    keelson/settings-digest: "7c683cbca1"
 spec:
   serviceName: keelson-peers
   replicas: 5
@@ -951,6 +951,33 @@ spec:
               secret: { secretName: keelson-client-tls }
             - name: login
               secret: {"secretName":"keelson-root"}
+---
+# Source: keelson/templates/access/certificates.yaml
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata:
+  name: keelson-user-shop--tls
+  namespace: "keelson"
+  labels:
+    helm.sh/chart: keelson-0.10.0
+    app.kubernetes.io/name: keelson
+    app.kubernetes.io/instance: keelson
+    app.kubernetes.io/component: user
+    app.kubernetes.io/version: "0.10.0"
+    app.kubernetes.io/managed-by: Helm
+spec:
+  subject: { organizations: ["shop"] }
+  # cert-manager requires a name of some kind.
+  uris: ['urn:keelson:keelson:keelson-user-shop']
+  secretName: keelson-user-shop--tls
+  duration: 2160h
+  renewBefore: 720h
+  privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Always }
+  usages: [digital signature, client auth]
+  issuerRef:
+    group: cert-manager.io
+    kind: Issuer
+    name: keelson-client
 ---
 # Source: keelson/templates/tls/cert-manager.yaml
 # Peers and clients have separate CAs, so that a client certificate cannot be used to act as a member.

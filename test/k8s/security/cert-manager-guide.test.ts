@@ -63,12 +63,18 @@ async function install(mode: string, ...settings: readonly string[]): Promise<vo
 }
 
 /** Writes through a new connection, so that both sides verify certificates. */
-async function write(endpoint: string, { ca, cert, key }: TlsFiles, name = '/shop/key'): Promise<void> {
+async function write(
+  endpoint: string,
+  { ca, cert, key }: TlsFiles,
+  name = '/shop/key',
+  credentials?: { user: string; password: string },
+): Promise<void> {
   const [address = '', port] = endpoint.split(':')
   await using client = new Client({
     endpoints: `https://${host}:${port}`,
     resolveAddress: async () => ({ host: address, port: Number(port) }),
     tls: { ca: Buffer.from(ca), cert: Buffer.from(cert), key: Buffer.from(key) },
+    ...(credentials && { credentials }),
     dialTimeoutMs: 60_000,
     requestTimeoutMs: 60_000,
   })
@@ -117,6 +123,26 @@ for (const mode of ['auto', 'certManager'])
     assert.deepEqual(await readCas(), cas)
     await write(await release.endpoint(), shop)
   })
+
+test("a declared user's Secret is all that its application needs, also after a renewal", { skip }, async () => {
+  const reports = '--set-json=auth.users.reports={"permissions":[{"prefix":"/reports/","access":"readwrite"}]}'
+  await release.install(common, reports, 'replicaCount=1,tls.peer.mode=certManager,tls.client.mode=certManager')
+  await release.rolledOut()
+  await waitForControllerCondition(release.plane, 'AccessSynced', /^Synced: $/)
+  const endpoint = await release.endpoint()
+  await write(endpoint, await manager.read('keelson-user-shop'))
+  const files = await manager.read('keelson-user-reports')
+  const password = atob(await shell('kubectl get secret keelson-user-reports -o jsonpath={.data.password}'))
+  await write(endpoint, files, '/reports/key', { user: 'reports', password })
+  await assert.rejects(write(endpoint, files, '/reports/key'), /user name is empty/)
+
+  const { cert } = await manager.renew('keelson-user-shop--tls')
+  const renewed = await eventually("the user's Secret has the renewed certificate", async () => {
+    const found = await manager.read('keelson-user-shop')
+    return found.cert === cert ? found : undefined
+  })
+  await write(endpoint, renewed)
+})
 
 test('the CAs outlast an uninstallation, a change of their keeper and its rollback', { skip }, async () => {
   const values = 'replicaCount=1,tls.certManager.duration=24h'

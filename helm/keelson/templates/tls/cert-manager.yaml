@@ -87,12 +87,6 @@ spec:
     {{- end }}
   ipAddresses: {{ toJson $addresses }}
   issuerRef:
-    {{- if $own }}
-    group: cert-manager.io
-    kind: Issuer
-    name: {{ $name }}-{{ $side }}
-    {{- else }}
-    {{- toYaml $.Values.tls.certManager.issuerRef | nindent 4 }}
-    {{- end }}
+    {{- include "keelson.issuerRef" (dict "root" $ "side" $side) | nindent 4 }}
 {{- end }}
 {{- end }}

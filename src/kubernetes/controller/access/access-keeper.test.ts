@@ -5,10 +5,11 @@ import { AccessCluster } from '../../../../test/support/fakes/access-cluster.ts'
 import { SimulatedClock } from '../../../../test/support/simulated/clock.ts'
 import { SeededEntropy } from '../../../../test/support/simulated/entropy.ts'
 import { LifecycleAccessResponse } from '../../../generated/keelson/lifecycle.ts'
+import { issueKeyPair } from '../../../platform/io/x509.ts'
 import { silentLogger } from '../../../platform/telemetry/log.ts'
 import { restoreHoldRole } from '../../../rules/reserved-roles.ts'
 import { toKubeSet } from '../api/kube-objects.ts'
-import { CertificateKeeper } from '../keepers/certificate-keeper.ts'
+import { CertificateKeeper, readKeyPair, validity } from '../keepers/certificate-keeper.ts'
 import type { KubeEvent, KubeSecret } from '../model/kube.ts'
 import { AccessKeeper, type AccessKeeperOptions } from './access-keeper.ts'
 import { secretsPerPass } from './logins.ts'
@@ -42,9 +43,12 @@ class Release {
       return this.secrets.get(name)
     },
     readDeclarationPart: async (name) => this.configMaps.get(name) ?? Buffer.alloc(0),
-    writeSecret: async (name, { data }) => {
+    writeSecret: async (name, { data, annotations }) => {
       this.kubeWrites++
-      this.setSecret(name, { ...this.secrets.get(name)?.data, ...data })
+      const before = this.secrets.get(name)
+      const merged = Object.entries({ ...before?.annotations, ...annotations })
+      const remaining = merged.filter((entry): entry is [string, string] => entry[1] !== null)
+      this.setSecret(name, { ...before?.data, ...data }, Object.fromEntries(remaining))
       return true
     },
     postEvent: (event) => void this.events.push(event),
@@ -125,8 +129,8 @@ class Release {
     return this.cluster.state.roles.has(restoreHoldRole)
   }
 
-  setSecret(name: string, data: Record<string, string>): void {
-    this.secrets.set(name, { data, annotations: {}, version: '1' })
+  setSecret(name: string, data: Record<string, string>, annotations: Record<string, string> = {}): void {
+    this.secrets.set(name, { data, annotations, version: '1' })
   }
 
   file(secret: string, key = 'password'): string | undefined {
@@ -327,6 +331,67 @@ test('a certificate names only a user without a password, and is renewed after t
     await release.pass()
     assert.equal(certificateOf('"a\\,b"').serialNumber === first.serialNumber, isSame)
   }
+})
+
+/** A release in the mode certManager. `issue` writes a certificate into a Secret, as cert-manager would, and returns it. */
+async function releaseWithCertManager() {
+  const release = new Release()
+  const lifetimes = { certificateMs: 90 * dayMs, authorityMs: 3650 * dayMs }
+  const options = { logger: silentLogger, statefulSet: 'k', hosts: { client: ['k'] }, lifetimes }
+  await new CertificateKeeper({ ...release, ...options }).reconcile()
+  const issuer = readKeyPair(release.secrets.get('k-client-ca')) ?? assert.fail()
+  const issue = async (secret: string, subject: { CN: string } | { O: string }): Promise<string> => {
+    const period = validity(release.clock.wallMs(), lifetimes.certificateMs)
+    const { cert, key } = await issueKeyPair({ subject, ...period, purposes: ['client'], issuer })
+    release.setSecret(secret, { ...release.secrets.get(secret)?.data, 'tls.crt': cert, 'tls.key': key })
+    return cert
+  }
+  const declare = (users: object) =>
+    release.declare(users, [], { tlsSecret: 'k-client-tls', certificateSuffix: '--tls' })
+  await issue('k-root--tls', { O: 'root' })
+  return { release, issue, declare }
+}
+
+test("a user's Secret follows the certificate from cert-manager, and its password does not wait for one", async () => {
+  const { release, issue, declare } = await releaseWithCertManager()
+  declare({ shop })
+  await release.install()
+  assert.equal(
+    await release.pass(),
+    'True Synced user shop: cert-manager has not issued the Certificate k-shop--tls yet',
+  )
+  assert.ok(release.cluster.auth.user('shop'))
+  for (const _ of ['first', 'renewed']) {
+    const issued = await issue('k-shop--tls', { CN: 'k-password-login' })
+    assert.equal(await release.pass(), 'True Synced')
+    assert.equal(release.file('k-shop', 'tls.crt'), issued)
+    assert.equal(release.file('k-shop', 'tls.key'), release.file('k-shop--tls', 'tls.key'))
+  }
+  const writes = release.kubeWrites
+  await release.pass()
+  assert.equal(release.kubeWrites, writes)
+
+  declare({ shop: { ...shop, certificate: true } })
+  assert.match(await release.pass(), /has not issued/)
+  const named = await issue('k-shop--tls', { CN: 'shop' })
+  await release.pass()
+  assert.equal(release.file('k-shop', 'tls.crt'), named)
+})
+
+test("cert-manager's certificate replaces one from the mode auto, and an operator's only when it has expired", async () => {
+  const { release, issue, declare } = await releaseWithCertManager()
+  declare({ shop, reports: shop })
+  await release.install()
+  await issue('k-shop', { O: 'shop' })
+  const operators = await issue('k-reports', { CN: 'reports' })
+  release.clock.advance(60 * dayMs)
+  const issued = [await issue('k-shop--tls', { O: 'shop' }), await issue('k-reports--tls', { O: 'reports' })]
+  const read = () => ['k-shop', 'k-reports'].map((secret) => release.file(secret, 'tls.crt'))
+  await release.pass()
+  assert.deepEqual(read(), [issued[0], operators])
+  release.clock.advance(31 * dayMs)
+  await release.pass()
+  assert.deepEqual(read(), issued)
 })
 
 test('a certificate is issued again as soon as the members present one from a new CA, and not before', async () => {

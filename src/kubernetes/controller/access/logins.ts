@@ -14,15 +14,20 @@ import { type Passwords, passwordBytesMax } from '../../../platform/io/passwords
 import { memberItself } from '../../../resources/clients.ts'
 import { ApiError } from '../../api/api-error.ts'
 import type { AccessRecord, ReleaseAccess } from './release-access.ts'
-import { type SharedFiles, UnusableSecret, UserSecrets, type UserSecretsOptions } from './user-secrets.ts'
+import {
+  type SecretLogin,
+  type SharedFiles,
+  UnusableSecret,
+  UserSecrets,
+  type UserSecretsOptions,
+} from './user-secrets.ts'
 
 export interface LoginsOptions extends UserSecretsOptions {
   readonly openPasswords: (cost: number) => Passwords
 }
 
 /** What a user's Secret gives: a password, a problem, or neither for a user with a certificate. */
-interface Login {
-  readonly password?: string | undefined
+interface Login extends SecretLogin {
   readonly problem?: string
   /** True if a retry may solve the problem. */
   readonly isTransient?: boolean
@@ -113,7 +118,7 @@ export class Logins {
       }
       const login = await this.#secrets
         .reconcile(owner, readShared)
-        .then((password) => toLogin(password, secret.name), toProblem)
+        .then((read) => toLogin(read, secret.name), toProblem)
       this.#logins.delete(name)
       this.#logins.set(name, login)
     }
@@ -169,7 +174,7 @@ export class Logins {
       const warning = password && findPasswordWarning(password)
       return warning && `the password in its Secret ${warning}`
     })
-    return [...this.#copyWarnings, ...ofPasswords]
+    return [...this.#copyWarnings, ...this.#describe(({ warning }) => warning), ...ofPasswords]
   }
 
   async close(): Promise<void> {
@@ -190,14 +195,15 @@ export class Logins {
   }
 }
 
-function toLogin(password: string | undefined, secret: string): Login {
-  if (password === undefined) return {}
+function toLogin(login: SecretLogin, secret: string): Login {
+  const { password } = login
+  if (password === undefined) return login
   const subject = `the password in the Secret ${secret}`
   // Decoding replaces invalid bytes with U+FFFD, and UTF-16 text has NUL bytes.
   if (password.includes('\ufffd') || password.includes('\0')) return { problem: `${subject} is not UTF-8 text` }
   if (Buffer.byteLength(password) > passwordBytesMax)
     return { problem: `${subject} is longer than ${passwordBytesMax} bytes` }
-  return { password }
+  return login
 }
 
 function toProblem(error: unknown): Login {

@@ -35,6 +35,8 @@ export interface Connection {
   readonly trustedCas?: string | undefined
   /** The Secret of the CA that issues client certificates, if members require them and the controller has that CA. */
   readonly issuerSecret?: string | undefined
+  /** Set if cert-manager issues them instead. It writes each one to a Secret with the name of the user's Secret, plus this suffix. */
+  readonly certificateSuffix?: string | undefined
 }
 
 /**
@@ -68,6 +70,7 @@ const accessShape = object({
       tlsSecret: optional(string),
       trustedCas: optional(string),
       issuerSecret: optional(string),
+      certificateSuffix: optional(string),
     }),
   ),
   rootCopy: optional(string),

@@ -5,6 +5,8 @@
  * controller restores the password that it last read. If it has restarted since, it waits for the operator.
  */
 import { X509Certificate } from 'node:crypto'
+import { BrokenInvariant } from '../../../base/assert.ts'
+import { errorMessage } from '../../../base/error-message.ts'
 import { formatName } from '../../../base/format-key.ts'
 import type { Clock } from '../../../platform/io/clock.ts'
 import type { Entropy } from '../../../platform/io/entropy.ts'
@@ -14,6 +16,7 @@ import { certificatesIn } from '../../../platform/tls/pem.ts'
 import { readKeyPair, validity } from '../keepers/certificate-keeper.ts'
 import { findUsableCertificate, isRenewalDue } from '../keepers/renewal.ts'
 import type { KubeSecret, KubeSecrets } from '../model/kube.ts'
+import { planCertificateCopy } from './certificate-copy.ts'
 import type { Connection, UserSecret } from './release-access.ts'
 
 export interface UserSecretsOptions {
@@ -31,6 +34,14 @@ export interface SharedFiles {
   /** PEM. */
   readonly trustedCas: string | undefined
   readonly issuer: KeyPair | undefined
+  readonly certificateSuffix: string | undefined
+}
+
+export interface SecretLogin {
+  /** Undefined for a user with a certificate. */
+  readonly password?: string | undefined
+  /** Says why the Secret lacks a current certificate from cert-manager. */
+  readonly warning?: string | undefined
 }
 
 export interface SecretOwner {
@@ -55,7 +66,13 @@ export class UserSecrets {
   }
 
   /** @throws Error if a Secret is missing */
-  async readShared({ endpoints, tlsSecret, trustedCas, issuerSecret }: Connection): Promise<SharedFiles> {
+  async readShared({
+    endpoints,
+    tlsSecret,
+    trustedCas,
+    issuerSecret,
+    certificateSuffix,
+  }: Connection): Promise<SharedFiles> {
     const read = (name: string | undefined) => (name === undefined ? undefined : this.#require(name))
     const tls = await read(tlsSecret)
     return {
@@ -63,17 +80,15 @@ export class UserSecrets {
       tls,
       trustedCas: trustedCas ?? tls?.data['ca.crt'],
       issuer: readKeyPair(await read(issuerSecret)),
+      certificateSuffix,
     }
   }
 
-  /**
-   * Returns the user's password, or undefined for a user with a certificate.
-   * @throws Error that says what is wrong with the Secret, without quoting it
-   */
-  async reconcile(owner: SecretOwner, shared: () => Promise<SharedFiles>): Promise<string | undefined> {
+  /** @throws Error that says what is wrong with the Secret, without quoting it */
+  async reconcile(owner: SecretOwner, shared: () => Promise<SharedFiles>): Promise<SecretLogin> {
     const { name, secret, usesCertificate } = owner
     if (secret.generate) return this.#complete(owner, await shared())
-    if (usesCertificate) return undefined
+    if (usesCertificate) return {}
     const { data } = await this.#require(secret.name)
     const username = trimSecret(data['username'] ?? name)
     if (username !== name)
@@ -81,7 +96,7 @@ export class UserSecrets {
     const password = trimSecret(data[secret.key] ?? '')
     if (password === '') throw new UnusableSecret(`the Secret ${secret.name} has no value for the key ${secret.key}`)
     if (secret.copyTo !== undefined) await this.#copy(password, secret.copyTo, await shared())
-    return password
+    return { password }
   }
 
   /** Leaves a password that an operator has put there. The controller's own Secrets are those with `endpoints`. */
@@ -97,9 +112,14 @@ export class UserSecrets {
     await this.#update(name, data, await this.#options.kube.readSecret(name))
   }
 
-  async #update(name: string, data: Readonly<Record<string, string>>, found: KubeSecret | undefined): Promise<void> {
+  async #update(
+    name: string,
+    data: Readonly<Record<string, string>>,
+    found: KubeSecret | undefined,
+    annotations: KubeSecret['annotations'] = {},
+  ): Promise<void> {
     if (Object.entries(data).every(([file, value]) => found?.data[file] === value)) return
-    if (!(await this.#options.kube.writeSecret(name, { isLogin: true, data, annotations: {} }, found))) {
+    if (!(await this.#options.kube.writeSecret(name, { isLogin: true, data, annotations }, found))) {
       throw new Error(`the Secret ${name} changed while the controller wrote it`)
     }
   }
@@ -110,24 +130,45 @@ export class UserSecrets {
     return found
   }
 
-  async #complete(owner: SecretOwner, shared: SharedFiles): Promise<string | undefined> {
+  async #complete(owner: SecretOwner, shared: SharedFiles): Promise<SecretLogin> {
     const { kube } = this.#options
     const { name, key } = owner.secret
     const found = await kube.readSecret(name)
     const stored = owner.usesCertificate ? undefined : this.#choosePassword(owner, found)
     const ca = shared.trustedCas
     const pair = await this.#renewCertificate(owner, readKeyPair(found), shared)
+    const copy = await this.#readIssued(owner, found, shared)
     const data = {
       endpoints: shared.endpoints,
       username: owner.name,
       ...(stored !== undefined && { [key]: stored }),
       ...(ca && { 'ca.crt': ca }),
       ...(pair && { 'tls.crt': pair.cert, 'tls.key': pair.key }),
+      ...copy.data,
     }
-    await this.#update(name, data, found)
-    if (stored === undefined) return undefined
-    this.#lastPasswords.set(name, stored)
-    return trimSecret(stored)
+    await this.#update(name, data, found, copy.annotations)
+    if (stored !== undefined) this.#lastPasswords.set(name, stored)
+    return { password: stored && trimSecret(stored), warning: copy.warning }
+  }
+
+  /** A failure is only a warning, so that neither cert-manager nor an earlier release's Role can delay a password or a restore. */
+  async #readIssued(
+    { name: user, usesCertificate, secret }: SecretOwner,
+    target: KubeSecret | undefined,
+    { certificateSuffix }: SharedFiles,
+  ): Promise<Partial<Pick<KubeSecret, 'data' | 'annotations'>> & Pick<SecretLogin, 'warning'>> {
+    if (certificateSuffix === undefined) return {}
+    const { kube, clock } = this.#options
+    const name = secret.name + certificateSuffix
+    try {
+      const source = await kube.readSecret(name)
+      const plan = planCertificateCopy({ user, usesCertificate, source, target, nowMs: clock.wallMs() })
+      if (plan.kind === 'copy') return plan
+      return plan.kind === 'keep' ? {} : { warning: `cert-manager has not issued the Certificate ${name} yet` }
+    } catch (error) {
+      if (error instanceof BrokenInvariant) throw error
+      return { warning: `cannot copy the certificate in the Secret ${name}: ${errorMessage(error)}` }
+    }
   }
 
   #choosePassword({ secret: { name, key }, wasGenerated }: SecretOwner, found: KubeSecret | undefined): string {

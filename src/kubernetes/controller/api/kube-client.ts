@@ -209,7 +209,7 @@ export class KubeClient implements Kube, KubeBackups, KubeCertificates, KubeDecl
   writeSecret: KubeSecrets['writeSecret'] = async (name, content, previous) => {
     const { type = tlsSecretType, isLogin, data: stringData, annotations } = content
     if (previous === undefined && isLogin) {
-      const metadata = { name, labels: { [metadataKeys.loginOf]: this.#name } }
+      const metadata = { name, annotations, labels: { [metadataKeys.loginOf]: this.#name } }
       return succeedsUnlessConflict(this.#api.call('createSecret', { body: { metadata, stringData } }))
     }
     if (previous === undefined) return this.#create('createSecret', { name, annotations }, { type, stringData })

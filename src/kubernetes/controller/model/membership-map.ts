@@ -45,6 +45,8 @@ export const metadataKeys = {
   readSecrets: 'keelson/read-secrets',
   /** A label on each generated Secret with a login. Its value is the StatefulSet's name. */
   loginOf: 'keelson/login-of',
+  /** On a user's Secret: the fingerprint of the certificate that the controller has copied from cert-manager. */
+  copiedCertificate: 'keelson/copied-certificate',
 } as const
 
 /** Appended to the name of the StatefulSet. */
