@@ -13,6 +13,12 @@ commonLabels: {}
 commonAnnotations: {}
 extraObjects: []
 
+require: # the render fails, and lists what is missing; see examples/recommended.yaml
+  credentials: false
+  encryptionKey: false
+  applications: false
+  prometheus: false
+
 replicaCount: 3
 replicaPolicy: followLive # or chart (for Argo CD and Flux), external
 

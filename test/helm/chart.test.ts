@@ -126,7 +126,7 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['image.tag=0.8.0', 'image.tag 0.8.0 is too old for this chart'],
     ['quotas./a.bytes=lots', '/bytes'],
     ['quotas./a.keys=1,follow.endpoints={http://etcd:2379}', 'a replica copies its users, roles and quotas'],
-    ['backup.target=s3', '/backup/s3/bucket'],
+    ['backup.target=s3', 'missing:\n- backup.s3.bucket'],
     ['backup.s3.endpoint=minio:9000', '/backup/s3/endpoint'],
     ['extraFlags.--name=x', "'--name'"],
     ['controller.replicas=0', '/controller/replicas'],
@@ -178,7 +178,6 @@ test('the notes describe the release and its caveats', { skip: fullFormOnly || s
   const wildcards = 'quotas./a*.keys=1,auth.roles.r.permissions[0].prefix=/b/*,auth.roles.r.permissions[0].access=read'
   assert.match(await notesOf(`${wildcards},auth.enabled=true`), /- "\/a\*" ends in \*.*\n.*Write the prefix "\/b\/"/)
   const plain = await notesOf('replicaCount=4')
-  assert.match(plain, /scale statefulset keelson --replicas=5/)
   assert.match(plain, /- 4 members tolerate no more failures than 3\n/)
   assert.match(plain, /- client traffic is not encrypted/)
   assert.match(plain, /kubectl keelson -n \S+ --release keelson doctor\n/)
@@ -196,9 +195,9 @@ test('the notes describe the release and its caveats', { skip: fullFormOnly || s
     await notesOf(
       'replicaCount=1,backup.enabled=true,backup.archive.enabled=false,backup.archive.recipients={age1a},restore.from=latest',
     ),
-    /- snapshots are not encrypted.*\n- .* without the private key.*\n- .* attaches the claim keelson-backup/,
+    /- snapshots are not encrypted.*\n- .* lost with the namespace.*\n- .* without the private key.*\n- .* attaches the claim keelson-backup/,
   )
-  assert.match(await notesOf('replicaPolicy=external'), /scales a new StatefulSet to 3 pods once/)
+  assert.match(await notesOf('replicaPolicy=chart'), /undoes `kubectl scale`/)
   assert.match(await notesOf('controller.enabled=false,tls.peer.mode=off'), /Do not use `kubectl scale`/)
   assert.match(await notesOf('console.enabled=true'), /kubectl keelson .* console\n/)
   const exposed = 'metrics.serviceMonitor.enabled=true,service.type=LoadBalancer,tls.client.mode=auto'
@@ -210,11 +209,17 @@ test('the notes describe the release and its caveats', { skip: fullFormOnly || s
     await notesOf(`${exposed},${remedy},networkPolicy.clients[0].ipBlock.cidr=10.0.0.0/8`),
     /NetworkPolicy/,
   )
-  const safe = await notesOf(
-    'tls.peer.mode=certManager,tls.client.mode=certManager,tls.client.requireCertificate=true,backup.enabled=true,topologySpread.host=DoNotSchedule,autoCompaction.retention=1h',
+  const bucket = 'backup.enabled=true,backup.target=s3,backup.s3.bucket=b'
+  assert.match(await notesOf(bucket), /- the backups in the bucket are not encrypted/)
+  const certificates = 'tls.client.requireCertificate=true,auth.enabled=true,auth.users.shop.roles={a}'
+  assert.match(
+    await notesOf(`${certificates},tls.client.mode=secret,tls.client.existingSecret=mine`),
+    /- the users' Secrets get no certificate/,
   )
-  assert.doesNotMatch(safe, /Warnings:/)
-  assert.match(safe, /exec keelson-0 -- keelsonctl doctor\n/)
+  assert.match(
+    await notesOf(`${certificates},tls.client.mode=auto,auth.users.reports.existingSecret=mine`),
+    /shop: the Secret keelson-user-shop, with its certificate\n.*issue one yourself for reports\n/s,
+  )
 })
 
 test('names that YAML would read as numbers stay text', { skip }, async () => {

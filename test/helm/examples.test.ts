@@ -16,7 +16,11 @@ const revisionMemoryBytes = 83
 const read = (name: string) => parse(readFileSync(join(chartFolder, name), 'utf8'))
 const toBytes = (quantity: string): number => Number.parseInt(quantity, 10) * (quantity.endsWith('Gi') ? 1024 : 1) * MiB
 
-for (const [name, currentBytes] of Object.entries({ 'small.yaml': 10e6, 'production.yaml': 300e6 })) {
+for (const [name, currentBytes] of Object.entries({
+  'small.yaml': 10e6,
+  'production.yaml': 300e6,
+  'recommended.yaml': 300e6,
+})) {
   test(`the history of ${name} fits its memory request, quota, disk and backup volume`, () => {
     const defaults = read('values.yaml')
     const values = read(`examples/${name}`)
@@ -31,6 +35,7 @@ for (const [name, currentBytes] of Object.entries({ 'small.yaml': 10e6, 'product
     )
     assert.ok(storeBytes < 0.8 * quotaBytes, 'compaction to fit would shorten the history')
     assert.ok(2.25 * quotaBytes + 512 * MiB < toBytes((values.persistence ?? defaults.persistence).size))
-    assert.ok((backup.retention + 1) * (backup.enabled ? quotaBytes : storeBytes) < toBytes(backup.size))
+    if (backup.target !== 's3')
+      assert.ok((backup.retention + 1) * (backup.enabled ? quotaBytes : storeBytes) < toBytes(backup.size))
   })
 }

@@ -52,9 +52,7 @@ test('a namespace and a release name give monitors, alerts, the dashboard and on
   }
 })
 
-test('a dashboard UID changes only the UID, the title and the file name, and the notes say when to set it', {
-  skip: fullFormOnly || skip,
-}, async (t) => {
+test('a dashboard UID changes only the UID, the title and the file name', { skip: fullFormOnly || skip }, async () => {
   const filesOf = async (...settings: readonly string[]) => {
     const found = (await render(defaults, stack, ...settings)).find(
       ({ metadata }) => metadata.name === 'keelson-dashboards',
@@ -67,9 +65,6 @@ test('a dashboard UID changes only the UID, the title and the file name, and the
     ['2.json', { ...dashboard, uid: '2', title: 'Keelson (2)' }],
   ])
   await assert.rejects(filesOf('metrics.dashboard.uid=a/b'), /uid is "a\/b".*up to 40 letters/)
-  const notesOf = notesRenderer(testDirectory(t))
-  assert.match(await notesOf(stack), /duplicate UID.*\n.*--set metrics\.dashboard\.uid=/)
-  assert.doesNotMatch(await notesOf(`${stack},metrics.dashboard.uid=staging`), /duplicate UID/)
 })
 
 test('existing peers and labels stay, and no other object changes', { skip: fullFormOnly || skip }, async () => {
@@ -111,7 +106,7 @@ test('the notes name what the monitoring still lacks', { skip: fullFormOnly || s
     operator: /^- the cluster has no Prometheus Operator/m,
     disabled: /^- the release lacks the alert rules, because metrics\.prometheusRule\.enabled is false/m,
     etcd: /^- .*etcd alerts select the job keelson\/\w+\/my-etcd.*--set metrics\.jobName=keelson\/\w+\/my-kv$/m,
-    everything: /^To connect a Prometheus/m,
+    everything: /^- no Prometheus is connected/m,
   }
   const rows = [
     { set: stack, want: [] },

@@ -160,6 +160,14 @@ export const rows: readonly Row[] = [
   // Kubernetes
   { paths: ['helm/', 'deploy/manifests/'], tests: ['test/helm/'], kubernetes: ['packaging/chart.test.ts'] },
   { paths: templates('lifecycle-secret', 'backup/'), kubernetes: ['packaging/chart-gitops'] },
+  {
+    paths: [
+      'helm/keelson/examples/recommended',
+      ...templates('_check-missing'),
+      ...commands('kubernetes/restore/leftover-'),
+    ],
+    kubernetes: ['packaging/recommended'],
+  },
   { paths: ['helm/keelson/files/'], full: ['test/e2e/membership/chart-scripts'] },
   {
     paths: ['src/kubernetes/', 'src/server/managed/'],
@@ -233,7 +241,7 @@ export const rows: readonly Row[] = [
   { paths: guides('kubernetes-production.md'), kubernetes: ['security/cert-manager'] },
   {
     paths: guides('kubernetes.md'),
-    kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops', 'security/cert-manager'],
+    kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops', 'packaging/chart-installs', 'security/cert-manager'],
   },
   {
     paths: guides('migration.md'),

@@ -1,5 +1,6 @@
 # helm install keelson helm/keelson --values helm/keelson/examples/production.yaml
-# Requires cert-manager and the Prometheus Operator.
+# The example for cert-manager. It also requires the Prometheus Operator.
+# It leaves authentication off and its backups in the namespace, so start from recommended.yaml for real data.
 topologySpread:
   host: DoNotSchedule # a node failure affects at most one member
 tls:

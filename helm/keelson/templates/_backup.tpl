@@ -179,6 +179,25 @@ value that created it, and may then still hold the newest data. `isExclusive` is
 {{- end -}}
 {{- end }}
 
+{{/* The notes' lines about backups: where they are, and what a restore needs. */}}
+{{- define "keelson.backupNotes" -}}
+{{- $backup := .Values.backup -}}
+{{- $archive := default dict $backup.archive -}}
+{{- $name := include "keelson.fullname" . -}}
+{{- $isS3 := eq (toString $backup.target) "s3" -}}
+{{- if $backup.enabled }}
+{{ if $isS3 }}{{ include "keelson.backupTarget" . }}{{ else }}the volume {{ default (printf "%s-backup" $name) $backup.existingClaim }}{{ end }} ({{ $backup.schedule }})
+{{- end }}
+{{- if $archive.enabled }}
+{{ if $isS3 }}{{ include "keelson.backupPrefix" (dict "root" . "directory" "") }}{{ else }}the volume {{ $name }}{{ end }}-archive (every change)
+{{- end }}
+{{- if and $isS3 (or $backup.enabled $archive.enabled) }}
+To restore a lost namespace, keep outside the cluster: your values,
+{{ if or $backup.recipients $archive.recipients }}the backups' private key, {{ end }}the bucket's credentials{{ if or (include "keelson.enablesAuth" .) (include "keelson.hasClientTls" .) }} and the release's
+logins and CA{{ end }}. The chart's examples/recommended.yaml has the steps.
+{{- end }}
+{{- end }}
+
 {{/* The notes' warnings about backups and restores, one per line. */}}
 {{- define "keelson.backupWarnings" -}}
 {{- $backup := .root.Values.backup -}}
@@ -192,9 +211,15 @@ restore.from is not applied to volumes that hold data, and this release's volume
 {{- if not (ternary $backup.enabled ($backup.archive).enabled (empty $restore.toTime)) }}. That command reads the release's own backups, so first set backup{{ if $restore.toTime }}.archive{{ end }}.enabled, with the same bucket or volume{{ end }}
 {{- end }}
 {{- if not $backup.enabled }}
-backups are disabled (backup.enabled)
+{{ if ($backup.archive).enabled }}snapshots{{ else }}backups{{ end }} are disabled (backup.enabled)
 {{- else if and ($backup.archive).recipients (not $backup.recipients) }}
 snapshots are not encrypted, because backup.archive.recipients applies only to the archive (backup.recipients)
+{{- end }}
+{{- if not (or $backup.enabled ($backup.archive).enabled) }}
+{{- else if ne (toString $backup.target) "s3" }}
+the backups are on a volume, which is lost with the namespace (backup.target)
+{{- else if not (or $backup.recipients ($backup.archive).recipients) }}
+the backups in the bucket are not encrypted (backup.recipients)
 {{- end }}
 {{- if and $isLatest (or $backup.recipients ($backup.archive).recipients) (not $restore.identitySecret) }}
 restore.from=latest cannot read encrypted backups without the private key (restore.identitySecret)

@@ -16,8 +16,6 @@ clients. Instead, each switch has the default '', so that an explicit `false`, `
 {{- $choseBackups := or (kindIs "bool" $backup.enabled) (kindIs "bool" $archive.enabled) -}}
 {{- $choseAuth := or (include "keelson.enablesAuth" .) (kindIs "bool" $values.auth.enabled) (kindIs "bool" ($values.auth.rbac).create) (kindIs "bool" ($values.auth.rbac).enabled) -}}
 {{- $declared := (include "keelson.declaration" . | fromJson).auth | default dict -}}
-{{- $hasUsers := false -}}
-{{- range $declared.users }}{{ if not .absent }}{{ $hasUsers = true }}{{ end }}{{ end -}}
 {{- $s3 := "backup.s3.endpoint backup.s3.region backup.s3.existingSecret backup.s3.caSecret" -}}
 {{- $useAuth := "every client can read and write every key: set auth.enabled=true, or auth.enabled=false until the clients have their logins" -}}
 {{- $useS3 := "backups go to a volume, which is deleted with the namespace: set backup.target=s3, or backup.target=pvc to keep the volume" -}}
@@ -32,7 +30,7 @@ clients. Instead, each switch has the default '', so that an explicit `false`, `
     "so" "cert-manager issues no certificate: set tls.peer.mode or tls.client.mode to certManager, or tls.peer.mode=auto to keep the controller's certificates")
   (dict "met" (or $values.controller.enabled (ne (toString $tls.peer.mode) "off")) "paths" "lifecycle.existingSecret"
     "so" "anyone who reaches the peer port controls the cluster: set tls.peer.mode to certManager or secret, or remove lifecycle.existingSecret to keep that port open")
-  (dict "met" (or $choseAuth (not $hasUsers)) "paths" "auth.users" "so" $useAuth)
+  (dict "met" (or $choseAuth (not (include "keelson.hasUsers" .))) "paths" "auth.users" "so" $useAuth)
   (dict "met" (or $choseAuth (not $declared.roles)) "paths" "auth.roles" "so" $useAuth)
   (dict "met" (or $backup.target (not $backsUp)) "paths" "backup.s3.bucket backup.s3.prefix" "so" $useS3)
   (dict "met" (or $backup.target (not $backsUp) $restoresFromS3) "paths" $s3 "so" $useS3)

@@ -2,6 +2,7 @@
 {{- define "keelson.checkValues" -}}
 {{- include "keelson.checkBitnamiValues" . -}}
 {{- if .Chart.IsRoot }}{{ include "keelson.checkValueNames" . }}{{ end -}}
+{{- include "keelson.checkMissing" . -}}
 {{- if and (kindIs "invalid" .Values.replicaCount) (ne .Values.replicaPolicy "external") -}}
 {{- fail "replicaCount is empty: set the number of members, or remove the key to get the default" -}}
 {{- end -}}

@@ -1,6 +1,7 @@
 /** Installs the chart with few nodes, strict quotas, long names, and a platform team's values. */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -38,14 +39,16 @@ for (const { over, note, why } of spreads) {
   })
 }
 
-test('if a quota rejects all pods, the notes say what to check and what to set', { skip }, async (t) => {
+test('if a quota rejects all pods, the notes say what to check, and the guide what to set', { skip }, async (t) => {
   const { plane } = release
   await plane.kubectl('create', 'quota', 'strict', '--hard=limits.cpu=10')
   t.after(() => plane.kubectl('delete', 'quota', 'strict'))
   await plane.kubectl('wait', '--for=jsonpath={.status.used}', 'quota/strict', '--timeout=2m')
   const notes = await release.install(idle)
   t.after(() => release.purge())
-  const [, look = '', remedy = ''] = /If no pod appears.*\n +kubectl (.*)\n.*\n +--set (.*)/.exec(notes) ?? []
+  const [, look = ''] = /^No pods: +kubectl (.*)/m.exec(notes) ?? assert.fail(notes)
+  const guide = readFileSync(new URL('../../../docs/guides/kubernetes.md', import.meta.url), 'utf8')
+  const [, remedy = ''] = /must specify limits\.cpu[^|]+\| Add `--set (.*?)`/.exec(guide) ?? assert.fail('no remedy')
   await eventually(
     'the refusal',
     async () => /must specify limits\.cpu/.test(await plane.kubectl(...look.split(' '))) || undefined,

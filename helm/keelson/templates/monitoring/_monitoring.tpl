@@ -61,29 +61,6 @@ yes
 {{ $uid }}
 {{- end }}
 
-{{/* The lines of the release notes that describe the monitoring, each after a line break. */}}
-{{- define "keelson.monitoringNotes" -}}
-{{- $prometheus := include "keelson.prometheus" . | fromJson -}}
-{{- if include "keelson.monitoring" (dict "root" . "part" "serviceMonitor") }}
-Scrape targets: the job {{ include "keelson.scrapeJob" (dict "root" . "name" (include "keelson.fullname" .)) }}.
-{{- if and $prometheus.namespace $prometheus.release }} If Prometheus does not list it, compare its selectors with the label release={{ $prometheus.release }}:
-  kubectl -n {{ $prometheus.namespace }} get prometheus -o custom-columns=MONITORS:.spec.serviceMonitorSelector,RULES:.spec.ruleSelector
-{{- end }}
-{{- else if not (or $prometheus .Values.networkPolicy.monitoring) }}
-To connect a Prometheus, upgrade with its namespace and its Helm release name:
-  --reset-then-reuse-values --set metrics.prometheus.namespace=NAMESPACE,metrics.prometheus.release=RELEASE
-{{- end }}
-{{- if include "keelson.monitoring" (dict "root" . "part" "dashboard") }}
-Dashboard: the ConfigMap {{ include "keelson.fullname" . }}-dashboards, for Grafana's sidecar.
-{{- if eq (include "keelson.dashboardUid" .) "keelson" }} If another release gives the same Grafana this dashboard, the duplicate UID can stop Grafana's updates:
-  add --set metrics.dashboard.uid=NAME, or --set metrics.dashboard.enabled=false, because one dashboard shows all releases.
-{{- end }}
-{{- end }}
-{{- if include "keelson.monitoring" (dict "root" . "part" "prometheusRule") }}
-Alerts: kubectl -n {{ .Release.Namespace }} get prometheusrules
-{{- end }}
-{{- end }}
-
 {{/* Warnings about what the monitoring still lacks, one per line. */}}
 {{- define "keelson.monitoringWarnings" -}}
 {{- $prometheus := include "keelson.prometheus" . | fromJson }}
@@ -115,6 +92,9 @@ the cluster has no Prometheus Operator, so the release has no ServiceMonitors an
 kube-prometheus-stack's own etcd alerts select the job {{ $job }}, because its name contains etcd, and raise false and duplicate alerts. To rename the job, add --set {{ if not .Chart.IsRoot }}{{ .Chart.Name }}.{{ end }}metrics.jobName={{ replace "etcd" "kv" $job }}
 {{- end }}
 {{- $isScraped := or $prometheus (include "keelson.monitoring" (dict "root" . "part" "serviceMonitor")) }}
+{{- if not (or $isScraped .Values.networkPolicy.monitoring) }}
+no Prometheus is connected (metrics.prometheus.namespace and release)
+{{- end }}
 {{- if and $isScraped .Values.networkPolicy.enabled (not (include "keelson.monitoringPeers" . | fromJsonArray)) }}
 the NetworkPolicy blocks Prometheus. If it runs in the namespace monitoring, add --set metrics.prometheus.namespace=monitoring
 {{- end }}
