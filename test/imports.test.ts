@@ -38,6 +38,7 @@ const retention = 'operations/retention'
 const follower = 'operations/follower'
 const archive = 'operations/archive'
 const latest = 'operations/latest'
+const edits = 'operations/edits'
 const api = 'protocols/api'
 const rpc = 'protocols/rpc'
 const http = 'protocols/http'
@@ -89,15 +90,17 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   // The archive reads and writes etcd's snapshot files, whose rows are MVCC's.
   [archive]: ['client', backup, lineage, follower, etcdDatabase, mvcc, etcdFiles, engine, commandLine, io, telemetry],
   [latest]: [archive, backup, lineage, retention, mvcc, io, telemetry],
+  // A member plans from its store, and a client from a copy of the old keys that is tied to the cluster's history.
+  [edits]: ['client', keyFiles, lineage, mvcc, commandLine, io],
   // The interface to the member uses the state's result and event types.
-  [api]: [mvcc, 'state/prefix-quota', telemetry],
+  [api]: [edits, mvcc, 'state/prefix-quota', telemetry],
   // `GODEBUG=http2debug=2` prints header fields in Go's format.
   [rpc]: [api, commandLine, io, telemetry, tls],
   [http]: [api, io],
   // The Clients service asks the other members on their peer port. A block exempts the root user's login.
   'protocols/activity': [api, peer, 'state/auth', io, telemetry],
   'protocols/stores': [api, http, commandLine, io, telemetry],
-  'protocols/console': [api, http, doctor, keyFiles, scraping, cluster, peer, io, telemetry],
+  'protocols/console': [api, http, doctor, edits, keyFiles, scraping, cluster, peer, io, telemetry],
   // Raft defines the defaults and maximums of the fast path's limits. The config file is bounded by the rules for imports.
   [config]: [raft, keyFiles, commandLine, io, podConventions, telemetry],
   // The member implements the API's `MemberPort`.
@@ -141,8 +144,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'kubernetes/app': [controller, config, peer, io, tls, telemetry, processSetup],
   // A proxy serves the API like a member and calls the cluster like a client. It has no state of its own.
   'tools/proxy': [api, http, 'client', io],
-  // The offline snapshot commands read and write data directories through the member's code, and `archive revert` plans
-  // its transactions with the API's.
+  // The offline snapshot commands read and write data directories through the member's code.
   'tools/keelsonctl': [
     ...[
       'client',
@@ -151,13 +153,14 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
       backup,
       retention,
       doctor,
+      edits,
       follower,
       keyFiles,
       scraping,
       controller,
       'server/salvage',
     ],
-    ...[api, config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
+    ...[config, member, mvcc, cluster, etcdDatabase, etcdFiles, commandLine, io, tls, telemetry],
     // `kubectl keelson` finds a release by the chart's conventions, and `console` logs in through the console's routes.
     ...['kubernetes/api', podConventions, 'protocols/console'],
     // `cleanup` searches a target, and decides from the recorded origins.

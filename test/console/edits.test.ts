@@ -6,6 +6,7 @@ import { chromiumPath } from '../support/browser.ts'
 import { startCluster } from '../support/cluster.ts'
 import { fullFormOnly } from '../support/full-form.ts'
 import { editSteps, startMove } from './steps/edits.ts'
+import { lossSteps } from './steps/losses.ts'
 import { runSteps, type Steps, startConsoleProxy, stored, write } from './steps/step.ts'
 
 const skip = chromiumPath === undefined && 'no chromium on the PATH'
@@ -63,7 +64,7 @@ const faultSteps: Steps = {
     await killDuringSecondBatch(() => leader.kill())
     await startMove(tab, 'Rename', '/large/a/', '/large/b/')
     await tab.sees('is applied as 3')
-    await tab.confirm('Apply 24,000 changes', '/large/a/')
+    await tab.confirm('Rename 12,000 keys', '/large/a/')
     await leader.start()
     assert.deepEqual([await stored(client, '/large/a/'), await stored(client, '/large/b/')], [{}, contents])
 
@@ -94,7 +95,7 @@ const faultSteps: Steps = {
 
 test('edits on one member', { skip: fullFormOnly || skip }, async (t) => {
   await using cluster = await startCluster({ members: 1, args })
-  await runSteps(t, cluster, cluster.member(0).endpoint, { ...editSteps, ...permissionSteps })
+  await runSteps(t, cluster, cluster.member(0).endpoint, { ...lossSteps, ...editSteps, ...permissionSteps })
 })
 
 test('edits on three members, through keelsonctl console', { skip: fullFormOnly || skip }, async (t) => {

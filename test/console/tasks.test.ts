@@ -212,7 +212,7 @@ test('an operator finishes five incident tasks in the console', {
       page.waitForEvent('requestfailed', (request) => request.url().endsWith('/preview')),
       tab.click('Apply 400 changes'),
     ])
-    await tab.sees(/1 of 2 transactions were applied.*may have taken effect.*what remains/s)
+    await tab.sees(/may have taken effect.*\d+ of 400 keys were written.*apply a new preview/s)
     await tab.inspect('task-deleted-interrupted')
     await page.unrouteAll()
     await page.reload()

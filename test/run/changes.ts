@@ -121,6 +121,11 @@ export const rows: readonly Row[] = [
     tests: ['src/kubernetes/controller/access/', 'test/e2e/security/access', 'test/e2e/api/explorer'],
   },
   { paths: ['src/operations/backup/s3-'], tests: ['test/e2e/backup/snapshot-seaweedfs.consumers.test.ts'] },
+  {
+    paths: ['src/operations/edits/'],
+    features: ['console', 'backup'],
+    tests: ['test/e2e/api/explorer'],
+  },
   { paths: ['src/operations/doctor/'], features: ['cli', 'console', 'recovery'] },
   { paths: ['src/tools/proxy'], features: ['proxy'], tests: ['test/e2e/security/certificate-renewal'] },
   {

@@ -100,7 +100,7 @@ export const ChangeAction = {
   CREATE: 1,
   UPDATE: 2,
   DELETE: 3,
-  /** The lease of the old value has expired, or `has_live_lease` or `is_released_lock` is set. */
+  /** The lease of the old value has expired, or `has_live_lease`, `is_released_lock` or `is_later_write` is set. */
   SKIP: 4,
 } as const
 /** From the wire any int32 may arrive in its place. */
@@ -2803,6 +2803,10 @@ export interface ChangedRevision {
   readonly commonPrefix: string
   /** The revision also changed keys that the request's filters or the caller's permissions leave out. */
   readonly partial: boolean
+  /** How many of the `count` keys were deleted. */
+  readonly deletedCount: number
+  /** The stored size of the `count` writes. */
+  readonly bytes: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -2814,6 +2818,8 @@ export interface ChangedRevisionInit {
   readonly count?: number | undefined
   readonly commonPrefix?: string | undefined
   readonly partial?: boolean | undefined
+  readonly deletedCount?: number | undefined
+  readonly bytes?: number | undefined
 }
 
 export const ChangedRevision: Codec<ChangedRevision, ChangedRevisionInit> = {
@@ -2871,6 +2877,12 @@ export function sizeChangedRevision(m: ChangedRevisionInit): number {
   if (m.partial !== undefined && m.partial) {
     bytes += 1 + 1
   }
+  if (m.deletedCount !== undefined && m.deletedCount !== 0) {
+    bytes += 1 + sizeNumber(m.deletedCount)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    bytes += 1 + sizeNumber(m.bytes)
+  }
   return bytes
 }
 
@@ -2907,6 +2919,14 @@ export function writeChangedRevision(m: ChangedRevisionInit, buffer: Buffer, sta
     buffer[at++] = 80
     at = writeBool(buffer, at, m.partial)
   }
+  if (m.deletedCount !== undefined && m.deletedCount !== 0) {
+    buffer[at++] = 88
+    at = writeNumber(buffer, at, m.deletedCount)
+  }
+  if (m.bytes !== undefined && m.bytes !== 0) {
+    buffer[at++] = 96
+    at = writeNumber(buffer, at, m.bytes)
+  }
   return at
 }
 
@@ -2918,6 +2938,8 @@ const fieldsOfChangedRevision: FieldNames = {
   8: 'common_prefix',
   9: 'time_error_ms',
   10: 'partial',
+  11: 'deleted_count',
+  12: 'bytes',
 }
 
 export function readChangedRevision(r: Reader): ChangedRevision {
@@ -2928,6 +2950,8 @@ export function readChangedRevision(r: Reader): ChangedRevision {
   let count: number = 0
   let commonPrefix: string = ''
   let partial: boolean = false
+  let deletedCount: number = 0
+  let bytes: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -2956,11 +2980,17 @@ export function readChangedRevision(r: Reader): ChangedRevision {
       case 80:
         partial = r.bool()
         break
+      case 88:
+        deletedCount = r.int64Number()
+        break
+      case 96:
+        bytes = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.ChangedRevision', fieldsOfChangedRevision)
     }
   }
-  return { revision, timeMs, timeErrorMs, keys, count, commonPrefix, partial }
+  return { revision, timeMs, timeErrorMs, keys, count, commonPrefix, partial, deletedCount, bytes }
 }
 
 export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevision {
@@ -2972,6 +3002,8 @@ export function createChangedRevision(init?: ChangedRevisionInit): ChangedRevisi
     count: init?.count ?? 0,
     commonPrefix: init?.commonPrefix ?? '',
     partial: init?.partial ?? false,
+    deletedCount: init?.deletedCount ?? 0,
+    bytes: init?.bytes ?? 0,
   }
 }
 
@@ -2984,6 +3016,8 @@ export function toJsonChangedRevision(m: ChangedRevisionInit, lists: ListsToJson
   if (m.count !== undefined && m.count !== 0) json['count'] = String(m.count)
   if (m.commonPrefix !== undefined && m.commonPrefix !== '') json['common_prefix'] = latin1ToBase64(m.commonPrefix)
   if (m.partial !== undefined && m.partial) json['partial'] = m.partial
+  if (m.deletedCount !== undefined && m.deletedCount !== 0) json['deleted_count'] = String(m.deletedCount)
+  if (m.bytes !== undefined && m.bytes !== 0) json['bytes'] = String(m.bytes)
   return json
 }
 
@@ -3006,6 +3040,11 @@ export function fromJsonChangedRevision(json: unknown, depth = 0): ChangedRevisi
       'keelson.explorer.ChangedRevision.common_prefix',
     ),
     partial: fromBool(pick(from, 'partial', 'partial'), 'keelson.explorer.ChangedRevision.partial'),
+    deletedCount: fromInt64Number(
+      pick(from, 'deleted_count', 'deletedCount'),
+      'keelson.explorer.ChangedRevision.deleted_count',
+    ),
+    bytes: fromInt64Number(pick(from, 'bytes', 'bytes'), 'keelson.explorer.ChangedRevision.bytes'),
   }
 }
 
@@ -3793,7 +3832,7 @@ export interface Revert {
   readonly batched: boolean
   /** The `next` value of the previous batch. */
   readonly from: string
-  /** Undo one write: cover only the keys that the revision after `revision` changed. */
+  /** Undo one write: cover only the keys that the revision after `revision` changed, and skip those that were written again since. */
   readonly undo: boolean
   /** The `growth` of the previous batch's preview. */
   readonly earlierGrowth: EditGrowth | undefined
@@ -3809,6 +3848,10 @@ export interface Revert {
   readonly includeLeased: boolean
   /** Cover the keys that the caller may read. Otherwise the caller must be able to read the whole prefix. */
   readonly readableOnly: boolean
+  /** With `undo`: later revisions to undo as well, such as the other transactions of a large edit. */
+  readonly alsoUndo: readonly number[]
+  /** With `undo`: also restore the keys that were written again since. */
+  readonly overwriteLaterWrites: boolean
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3824,6 +3867,8 @@ export interface RevertInit {
   readonly wholeGrowth?: EditGrowthInit | undefined
   readonly includeLeased?: boolean | undefined
   readonly readableOnly?: boolean | undefined
+  readonly alsoUndo?: readonly number[] | undefined
+  readonly overwriteLaterWrites?: boolean | undefined
 }
 
 export const Revert: Codec<Revert, RevertInit> = {
@@ -3891,6 +3936,15 @@ export function sizeRevert(m: RevertInit): number {
   if (m.readableOnly !== undefined && m.readableOnly) {
     bytes += 1 + 1
   }
+  if (m.alsoUndo !== undefined && m.alsoUndo.length > 0) {
+    const place = reserve()
+    let packed = 0
+    for (const item of m.alsoUndo) packed += sizeNumber(item)
+    bytes += 1 + keep(place, packed)
+  }
+  if (m.overwriteLaterWrites !== undefined && m.overwriteLaterWrites) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -3942,6 +3996,15 @@ export function writeRevert(m: RevertInit, buffer: Buffer, start: number): numbe
     buffer[at++] = 88
     at = writeBool(buffer, at, m.readableOnly)
   }
+  if (m.alsoUndo !== undefined && m.alsoUndo.length > 0) {
+    buffer[at++] = 98
+    at = writeKept(buffer, at)
+    for (const item of m.alsoUndo) at = writeNumber(buffer, at, item)
+  }
+  if (m.overwriteLaterWrites !== undefined && m.overwriteLaterWrites) {
+    buffer[at++] = 104
+    at = writeBool(buffer, at, m.overwriteLaterWrites)
+  }
   return at
 }
 
@@ -3957,6 +4020,8 @@ const fieldsOfRevert: FieldNames = {
   9: 'whole_growth',
   10: 'include_leased',
   11: 'readable_only',
+  12: 'also_undo',
+  13: 'overwrite_later_writes',
 }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
@@ -3972,6 +4037,8 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
   let wholeGrowth: EditGrowth | undefined
   let includeLeased: boolean = false
   let readableOnly: boolean = false
+  const alsoUndo: number[] = earlier === undefined ? [] : (earlier.alsoUndo as number[])
+  let overwriteLaterWrites: boolean = false
   if (earlier !== undefined) {
     key = earlier.key
     prefix = earlier.prefix
@@ -3984,6 +4051,7 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
     wholeGrowth = earlier.wholeGrowth
     includeLeased = earlier.includeLeased
     readableOnly = earlier.readableOnly
+    overwriteLaterWrites = earlier.overwriteLaterWrites
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4027,6 +4095,18 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
       case 88:
         readableOnly = r.bool()
         break
+      case 96:
+        alsoUndo.push(r.int64Number())
+        break
+      case 98: {
+        const outer = r.enter()
+        while (r.position < r.end) alsoUndo.push(r.int64Number())
+        r.leave(outer)
+        break
+      }
+      case 104:
+        overwriteLaterWrites = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Revert', fieldsOfRevert)
     }
@@ -4043,6 +4123,8 @@ export function readRevert(r: Reader, earlier?: Revert): Revert {
     wholeGrowth,
     includeLeased,
     readableOnly,
+    alsoUndo,
+    overwriteLaterWrites,
   }
 }
 
@@ -4059,6 +4141,8 @@ export function createRevert(init?: RevertInit): Revert {
     wholeGrowth: init?.wholeGrowth === undefined ? undefined : createEditGrowth(init.wholeGrowth),
     includeLeased: init?.includeLeased ?? false,
     readableOnly: init?.readableOnly ?? false,
+    alsoUndo: [...(init?.alsoUndo ?? [])],
+    overwriteLaterWrites: init?.overwriteLaterWrites ?? false,
   }
 }
 
@@ -4075,6 +4159,9 @@ export function toJsonRevert(m: RevertInit, lists: ListsToJson = eagerLists): Js
   if (m.wholeGrowth !== undefined) json['whole_growth'] = toJsonEditGrowth(m.wholeGrowth, lists)
   if (m.includeLeased !== undefined && m.includeLeased) json['include_leased'] = m.includeLeased
   if (m.readableOnly !== undefined && m.readableOnly) json['readable_only'] = m.readableOnly
+  if (m.alsoUndo !== undefined && m.alsoUndo.length > 0) json['also_undo'] = m.alsoUndo.map((item) => String(item))
+  if (m.overwriteLaterWrites !== undefined && m.overwriteLaterWrites)
+    json['overwrite_later_writes'] = m.overwriteLaterWrites
   return json
 }
 
@@ -4098,6 +4185,11 @@ export function fromJsonRevert(json: unknown, depth = 0): Revert {
     wholeGrowth: optional(pick(from, 'whole_growth', 'wholeGrowth'), (value) => fromJsonEditGrowth(value, depth + 1)),
     includeLeased: fromBool(pick(from, 'include_leased', 'includeLeased'), 'keelson.explorer.Revert.include_leased'),
     readableOnly: fromBool(pick(from, 'readable_only', 'readableOnly'), 'keelson.explorer.Revert.readable_only'),
+    alsoUndo: fromList(pick(from, 'also_undo', 'alsoUndo'), 'keelson.explorer.Revert.also_undo', fromInt64Number),
+    overwriteLaterWrites: fromBool(
+      pick(from, 'overwrite_later_writes', 'overwriteLaterWrites'),
+      'keelson.explorer.Revert.overwrite_later_writes',
+    ),
   }
 }
 
@@ -4333,6 +4425,8 @@ export interface Move {
   readonly batched: boolean
   /** The `next` value of the previous batch. */
   readonly start: string
+  /** For Apply with `plan_revision`: the `next` value of this batch's preview. The batch ends before this key. */
+  readonly end: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4342,6 +4436,7 @@ export interface MoveInit {
   readonly prefix?: boolean | undefined
   readonly batched?: boolean | undefined
   readonly start?: string | undefined
+  readonly end?: string | undefined
 }
 
 export const Move: Codec<Move, MoveInit> = {
@@ -4391,6 +4486,9 @@ export function sizeMove(m: MoveInit): number {
   if (m.start !== undefined && m.start !== '') {
     bytes += 1 + sizeLatin1(m.start)
   }
+  if (m.end !== undefined && m.end !== '') {
+    bytes += 1 + sizeLatin1(m.end)
+  }
   return bytes
 }
 
@@ -4416,10 +4514,14 @@ export function writeMove(m: MoveInit, buffer: Buffer, start: number): number {
     buffer[at++] = 42
     at = writeLatin1(buffer, at, m.start)
   }
+  if (m.end !== undefined && m.end !== '') {
+    buffer[at++] = 50
+    at = writeLatin1(buffer, at, m.end)
+  }
   return at
 }
 
-const fieldsOfMove: FieldNames = { 1: 'from', 2: 'to', 3: 'prefix', 4: 'batched', 5: 'start' }
+const fieldsOfMove: FieldNames = { 1: 'from', 2: 'to', 3: 'prefix', 4: 'batched', 5: 'start', 6: 'end' }
 
 /** A field that comes twice continues the message that came first: `earlier`. */
 export function readMove(r: Reader, earlier?: Move): Move {
@@ -4428,12 +4530,14 @@ export function readMove(r: Reader, earlier?: Move): Move {
   let prefix: boolean = false
   let batched: boolean = false
   let start: string = ''
+  let end: string = ''
   if (earlier !== undefined) {
     from = earlier.from
     to = earlier.to
     prefix = earlier.prefix
     batched = earlier.batched
     start = earlier.start
+    end = earlier.end
   }
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4453,11 +4557,14 @@ export function readMove(r: Reader, earlier?: Move): Move {
       case 42:
         start = r.latin1()
         break
+      case 50:
+        end = r.latin1()
+        break
       default:
         r.skip(tag, 'keelson.explorer.Move', fieldsOfMove)
     }
   }
-  return { from, to, prefix, batched, start }
+  return { from, to, prefix, batched, start, end }
 }
 
 export function createMove(init?: MoveInit): Move {
@@ -4467,6 +4574,7 @@ export function createMove(init?: MoveInit): Move {
     prefix: init?.prefix ?? false,
     batched: init?.batched ?? false,
     start: init?.start ?? '',
+    end: init?.end ?? '',
   }
 }
 
@@ -4477,6 +4585,7 @@ export function toJsonMove(m: MoveInit, _lists?: ListsToJson): JsonObject {
   if (m.prefix !== undefined && m.prefix) json['prefix'] = m.prefix
   if (m.batched !== undefined && m.batched) json['batched'] = m.batched
   if (m.start !== undefined && m.start !== '') json['start'] = latin1ToBase64(m.start)
+  if (m.end !== undefined && m.end !== '') json['end'] = latin1ToBase64(m.end)
   return json
 }
 
@@ -4489,6 +4598,7 @@ export function fromJsonMove(json: unknown, depth = 0): Move {
     prefix: fromBool(pick(from, 'prefix', 'prefix'), 'keelson.explorer.Move.prefix'),
     batched: fromBool(pick(from, 'batched', 'batched'), 'keelson.explorer.Move.batched'),
     start: fromBase64Latin1(pick(from, 'start', 'start'), 'keelson.explorer.Move.start'),
+    end: fromBase64Latin1(pick(from, 'end', 'end'), 'keelson.explorer.Move.end'),
   }
 }
 
@@ -4719,6 +4829,15 @@ export interface EditRequest {
   readonly digest: string
   /** Set by a proxy: the length of its namespace at the start of each key. Error messages omit the namespace. */
   readonly namespaceBytes: number
+  /**
+   * The revision in the header of the preview, and for a copy or rename that of the first batch's preview. Apply then overwrites no
+   * key that was written after this revision, and names such a key in its error.
+   *
+   * The source of a copy or rename may then change, because `digest` is not compared. A copy reads the source at this revision.
+   * A rename moves the keys that have existed since this revision, with their current values, and leaves a key behind if it is
+   * written faster than it can be moved. If the values have grown, Apply covers only the first keys and sets `next`.
+   */
+  readonly planRevision: number
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4731,6 +4850,7 @@ export interface EditRequestInit {
     | undefined
   readonly digest?: string | undefined
   readonly namespaceBytes?: number | undefined
+  readonly planRevision?: number | undefined
 }
 
 export const EditRequest: Codec<EditRequest, EditRequestInit> = {
@@ -4791,6 +4911,9 @@ export function sizeEditRequest(m: EditRequestInit): number {
   if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) {
     bytes += 1 + sizeUint32(m.namespaceBytes)
   }
+  if (m.planRevision !== undefined && m.planRevision !== 0) {
+    bytes += 1 + sizeNumber(m.planRevision)
+  }
   return bytes
 }
 
@@ -4832,6 +4955,10 @@ export function writeEditRequest(m: EditRequestInit, buffer: Buffer, start: numb
     buffer[at++] = 48
     at = writeUint32(buffer, at, m.namespaceBytes)
   }
+  if (m.planRevision !== undefined && m.planRevision !== 0) {
+    buffer[at++] = 56
+    at = writeNumber(buffer, at, m.planRevision)
+  }
   return at
 }
 
@@ -4842,12 +4969,14 @@ const fieldsOfEditRequest: FieldNames = {
   4: 'import',
   5: 'digest',
   6: 'namespace_bytes',
+  7: 'plan_revision',
 }
 
 export function readEditRequest(r: Reader): EditRequest {
   let edit: EditRequest['edit']
   let digest: string = ''
   let namespaceBytes: number = 0
+  let planRevision: number = 0
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -4882,11 +5011,14 @@ export function readEditRequest(r: Reader): EditRequest {
       case 48:
         namespaceBytes = r.uint32()
         break
+      case 56:
+        planRevision = r.int64Number()
+        break
       default:
         r.skip(tag, 'keelson.explorer.EditRequest', fieldsOfEditRequest)
     }
   }
-  return { edit, digest, namespaceBytes }
+  return { edit, digest, namespaceBytes, planRevision }
 }
 
 export function createEditRequest(init?: EditRequestInit): EditRequest {
@@ -4894,6 +5026,7 @@ export function createEditRequest(init?: EditRequestInit): EditRequest {
     edit: createEditRequestCase(init?.edit),
     digest: init?.digest ?? '',
     namespaceBytes: init?.namespaceBytes ?? 0,
+    planRevision: init?.planRevision ?? 0,
   }
 }
 
@@ -4931,6 +5064,7 @@ export function toJsonEditRequest(m: EditRequestInit, lists: ListsToJson = eager
   }
   if (m.digest !== undefined && m.digest !== '') json['digest'] = m.digest
   if (m.namespaceBytes !== undefined && m.namespaceBytes !== 0) json['namespace_bytes'] = m.namespaceBytes
+  if (m.planRevision !== undefined && m.planRevision !== 0) json['plan_revision'] = String(m.planRevision)
   return json
 }
 
@@ -4964,6 +5098,10 @@ export function fromJsonEditRequest(json: unknown, depth = 0): EditRequest {
       pick(from, 'namespace_bytes', 'namespaceBytes'),
       'keelson.explorer.EditRequest.namespace_bytes',
     ),
+    planRevision: fromInt64Number(
+      pick(from, 'plan_revision', 'planRevision'),
+      'keelson.explorer.EditRequest.plan_revision',
+    ),
   }
 }
 
@@ -4981,6 +5119,19 @@ export interface KeyChange {
   readonly hasLiveLease: boolean
   /** The key is skipped because it belonged to a lock or an election, and has been deleted. */
   readonly isReleasedLock: boolean
+  /**
+   * The key was written again after the revision that is undone, which is the one after `Revert.revision`. SKIP keeps that write,
+   * and another action discards it.
+   */
+  readonly isLaterWrite: boolean
+  /**
+   * Set by Preview: the revision that wrote the discarded value also deleted a key that the revert does not cover, and that is still
+   * missing. If that was a rename, the value remains under neither name.
+   */
+  readonly isMoved: boolean
+  /** The key's lease now, and after the edit. */
+  readonly beforeLease: bigint
+  readonly afterLease: bigint
 }
 
 /** To be encoded: what is missing has its default. */
@@ -4994,6 +5145,10 @@ export interface KeyChangeInit {
   readonly offset?: number | undefined
   readonly hasLiveLease?: boolean | undefined
   readonly isReleasedLock?: boolean | undefined
+  readonly isLaterWrite?: boolean | undefined
+  readonly isMoved?: boolean | undefined
+  readonly beforeLease?: bigint | undefined
+  readonly afterLease?: bigint | undefined
 }
 
 export const KeyChange: Codec<KeyChange, KeyChangeInit> = {
@@ -5055,6 +5210,18 @@ export function sizeKeyChange(m: KeyChangeInit): number {
   if (m.isReleasedLock !== undefined && m.isReleasedLock) {
     bytes += 1 + 1
   }
+  if (m.isLaterWrite !== undefined && m.isLaterWrite) {
+    bytes += 1 + 1
+  }
+  if (m.isMoved !== undefined && m.isMoved) {
+    bytes += 1 + 1
+  }
+  if (m.beforeLease !== undefined && m.beforeLease !== 0n) {
+    bytes += 1 + sizeBigint(m.beforeLease)
+  }
+  if (m.afterLease !== undefined && m.afterLease !== 0n) {
+    bytes += 1 + sizeBigint(m.afterLease)
+  }
   return bytes
 }
 
@@ -5096,6 +5263,22 @@ export function writeKeyChange(m: KeyChangeInit, buffer: Buffer, start: number):
     buffer[at++] = 72
     at = writeBool(buffer, at, m.isReleasedLock)
   }
+  if (m.isLaterWrite !== undefined && m.isLaterWrite) {
+    buffer[at++] = 80
+    at = writeBool(buffer, at, m.isLaterWrite)
+  }
+  if (m.isMoved !== undefined && m.isMoved) {
+    buffer[at++] = 88
+    at = writeBool(buffer, at, m.isMoved)
+  }
+  if (m.beforeLease !== undefined && m.beforeLease !== 0n) {
+    buffer[at++] = 96
+    at = writeBigint(buffer, at, m.beforeLease)
+  }
+  if (m.afterLease !== undefined && m.afterLease !== 0n) {
+    buffer[at++] = 104
+    at = writeBigint(buffer, at, m.afterLease)
+  }
   return at
 }
 
@@ -5109,6 +5292,10 @@ const fieldsOfKeyChange: FieldNames = {
   7: 'offset',
   8: 'has_live_lease',
   9: 'is_released_lock',
+  10: 'is_later_write',
+  11: 'is_moved',
+  12: 'before_lease',
+  13: 'after_lease',
 }
 
 export function readKeyChange(r: Reader): KeyChange {
@@ -5121,6 +5308,10 @@ export function readKeyChange(r: Reader): KeyChange {
   let offset: number = 0
   let hasLiveLease: boolean = false
   let isReleasedLock: boolean = false
+  let isLaterWrite: boolean = false
+  let isMoved: boolean = false
+  let beforeLease: bigint = 0n
+  let afterLease: bigint = 0n
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -5152,11 +5343,37 @@ export function readKeyChange(r: Reader): KeyChange {
       case 72:
         isReleasedLock = r.bool()
         break
+      case 80:
+        isLaterWrite = r.bool()
+        break
+      case 88:
+        isMoved = r.bool()
+        break
+      case 96:
+        beforeLease = r.int64()
+        break
+      case 104:
+        afterLease = r.int64()
+        break
       default:
         r.skip(tag, 'keelson.explorer.KeyChange', fieldsOfKeyChange)
     }
   }
-  return { key, action, before, after, beforeBytes, afterBytes, offset, hasLiveLease, isReleasedLock }
+  return {
+    key,
+    action,
+    before,
+    after,
+    beforeBytes,
+    afterBytes,
+    offset,
+    hasLiveLease,
+    isReleasedLock,
+    isLaterWrite,
+    isMoved,
+    beforeLease,
+    afterLease,
+  }
 }
 
 export function createKeyChange(init?: KeyChangeInit): KeyChange {
@@ -5170,6 +5387,10 @@ export function createKeyChange(init?: KeyChangeInit): KeyChange {
     offset: init?.offset ?? 0,
     hasLiveLease: init?.hasLiveLease ?? false,
     isReleasedLock: init?.isReleasedLock ?? false,
+    isLaterWrite: init?.isLaterWrite ?? false,
+    isMoved: init?.isMoved ?? false,
+    beforeLease: init?.beforeLease ?? 0n,
+    afterLease: init?.afterLease ?? 0n,
   }
 }
 
@@ -5184,6 +5405,10 @@ export function toJsonKeyChange(m: KeyChangeInit, _lists?: ListsToJson): JsonObj
   if (m.offset !== undefined && m.offset !== 0) json['offset'] = m.offset
   if (m.hasLiveLease !== undefined && m.hasLiveLease) json['has_live_lease'] = m.hasLiveLease
   if (m.isReleasedLock !== undefined && m.isReleasedLock) json['is_released_lock'] = m.isReleasedLock
+  if (m.isLaterWrite !== undefined && m.isLaterWrite) json['is_later_write'] = m.isLaterWrite
+  if (m.isMoved !== undefined && m.isMoved) json['is_moved'] = m.isMoved
+  if (m.beforeLease !== undefined && m.beforeLease !== 0n) json['before_lease'] = String(m.beforeLease)
+  if (m.afterLease !== undefined && m.afterLease !== 0n) json['after_lease'] = String(m.afterLease)
   return json
 }
 
@@ -5203,6 +5428,10 @@ export function fromJsonKeyChange(json: unknown, depth = 0): KeyChange {
       pick(from, 'is_released_lock', 'isReleasedLock'),
       'keelson.explorer.KeyChange.is_released_lock',
     ),
+    isLaterWrite: fromBool(pick(from, 'is_later_write', 'isLaterWrite'), 'keelson.explorer.KeyChange.is_later_write'),
+    isMoved: fromBool(pick(from, 'is_moved', 'isMoved'), 'keelson.explorer.KeyChange.is_moved'),
+    beforeLease: fromInt64(pick(from, 'before_lease', 'beforeLease'), 'keelson.explorer.KeyChange.before_lease'),
+    afterLease: fromInt64(pick(from, 'after_lease', 'afterLease'), 'keelson.explorer.KeyChange.after_lease'),
   }
 }
 
@@ -5226,7 +5455,7 @@ export interface EditResponse {
   readonly namespaceHash: string
   /** Always true. Without it, `keelsonctl` plans a revert itself. */
   readonly knowsIncludeLeased: boolean
-  /** True if the member skips released locks. A member of release 0.9 recreates them. */
+  /** False at a member of release 0.9, which recreates released locks, and knows neither `plan_revision` nor later writes. */
   readonly knowsReleasedLocks: boolean
 }
 
@@ -5597,7 +5826,7 @@ export const ExplorerService = {
       response: EditResponse,
       rest: ['/v3/explorer/preview'],
     },
-    /** Applies the edit in one transaction. Fails with ABORTED if the changes differ from the preview. */
+    /** Applies the edit in one transaction. Fails with ABORTED if the preview no longer holds. */
     apply: {
       name: 'Apply',
       path: '/keelson.explorer.Explorer/Apply',

@@ -408,6 +408,8 @@ export interface ChangedRevision {
   /** The first ten of the `count` changed keys. A deletion has no version. */
   readonly keys: readonly { readonly key: Base64; readonly version?: Int64 }[]
   readonly count: Int64
+  readonly deleted_count?: Int64
+  readonly bytes?: Int64
   /** The longest prefix that all changed keys share. */
   readonly common_prefix?: Base64
   /** True if the revision also changed keys that the filters or the user's permissions leave out. */
@@ -448,50 +450,15 @@ export interface LocksResponse extends ResponseWithHeader {
   readonly more?: boolean
 }
 
-export type Edit =
-  | {
-      readonly revert: {
-        readonly key?: Base64
-        /** True if `key` is a prefix. */
-        readonly prefix?: boolean
-        readonly revision: Int64
-        /** If true, a key whose lease no longer exists is restored without a lease. By default the key is skipped. */
-        readonly drop_ended_leases?: boolean
-        /** If true, keys that now have a lease are deleted or overwritten too. */
-        readonly include_leased?: boolean
-        /** If true, the edit covers as many keys as fit in one transaction, starting at `from`. */
-        readonly batched?: boolean
-        readonly from?: Base64
-        /** If true, the edit covers only the keys that the revision after `revision` changed. */
-        readonly undo?: boolean
-        /** If true, the edit covers the keys that the user may read, instead of requiring the whole prefix. */
-        readonly readable_only?: boolean
-        /** The `growth` of the previous batch's preview. */
-        readonly earlier_growth?: object | undefined
-        /** The `growth` of the last preview. If it is a hazard by now, the member writes nothing, and returns `hazard`. */
-        readonly whole_growth?: object | undefined
-      }
-    }
-  | { readonly copy: Move }
-  | { readonly rename: Move }
-  | { readonly import: { readonly entries: readonly { readonly key: Base64; readonly value?: Base64 }[] } }
-
-export interface Move {
-  readonly from: Base64
-  readonly to: Base64
-  /** True if both are prefixes. */
-  readonly prefix?: boolean
-  /** If true, the edit covers as many keys as fit in one transaction, starting at the source key `start`. */
-  readonly batched?: boolean
-  readonly start?: Base64
-}
-
 export interface KeyChange {
   readonly key: Base64
-  /** SKIP means that the lease of the old value has expired or been revoked, unless one of the next two fields is set. */
   readonly action: 'CREATE' | 'UPDATE' | 'DELETE' | 'SKIP'
   readonly has_live_lease?: boolean
   readonly is_released_lock?: boolean
+  readonly is_later_write?: boolean
+  readonly is_moved?: boolean
+  readonly before_lease?: Int64
+  readonly after_lease?: Int64
   /**
    * The excerpts of both values start at `offset`, shortly before the first difference, and have up to 256 bytes. The
    * sizes are those of the full values.
@@ -514,4 +481,5 @@ export interface EditResponse extends ResponseWithHeader {
   readonly growth?: object
   /** In a revert's last batch: why its writes could compact the revision that it reads. No batch may be applied then. */
   readonly hazard?: string
+  readonly knows_released_locks?: boolean
 }

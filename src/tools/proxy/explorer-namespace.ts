@@ -85,7 +85,7 @@ function addNamespaceToEdit(namespace: string, { edit }: EditRequest): EditReque
     }
     case 'copy':
     case 'rename': {
-      const { from, to, prefix, batched, start } = edit.value
+      const { from, to, prefix, batched, start, end } = edit.value
       return {
         ...edit,
         value: {
@@ -94,6 +94,7 @@ function addNamespaceToEdit(namespace: string, { edit }: EditRequest): EditReque
           prefix,
           batched,
           start: addNamespace(namespace, start),
+          end: addNamespace(namespace, end),
         },
       }
     }

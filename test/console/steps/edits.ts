@@ -40,7 +40,7 @@ export const editSteps: Steps = {
     await write(client, { '/undo/r1/a': '1', '/undo/r1/b': '2' })
     for (const view of ['/undo/r2/', '/undo/r1/?deletes=on']) {
       await startMove(tab, 'Rename', '/undo/r1/', '/undo/r2')
-      await tab.confirm('Apply 4 changes', '/undo/r1/')
+      await tab.confirm('Rename 2 keys', '/undo/r1/')
       assert.deepEqual(await stored(client, '/undo/'), { 'r2/a': '1', 'r2/b': '2' })
       await tab.go(`changes/${view}`)
       const row = tab.row('and other keys, which this view leaves out').first()
@@ -57,22 +57,23 @@ export const editSteps: Steps = {
     }
   },
 
-  async 'a changed key leads to a new preview, with the error in view'({ tab, client }) {
+  async 'a changed target leads to a new preview, with its name in view and the confirmation kept'({ tab, client }) {
     await write(client, Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`/stale/from/${i}`, 'old'])))
     await write(client, { '/stale/to/0': 'other' })
     await tab.page.setViewportSize({ width: 390, height: 700 })
     await startMove(tab, 'Copy', '/stale/from/', '/stale/to/')
     await tab.sees('29 to create')
-    await write(client, { '/stale/from/new': 'late' })
+    await write(client, { '/stale/to/1': 'late' })
     await tab.submit('Apply 30 changes', { Type: '/stale/to/' })
-    await tab.sees('30 to create')
+    await tab.sees('28 to create')
+    await tab.sees('The key "/stale/to/1" has changed')
     await tab.dialog.evaluate((dialog) => dialog.scrollTo(0, 0))
     const error = await tab.dialog.getByRole('alert').filter({ hasText: 'Nothing was written' }).boundingBox()
     assert.ok(error !== null && error.y > 0 && error.y + error.height < 650, JSON.stringify(error))
     await tab.inspect('stale-preview-phone')
     await tab.page.setViewportSize(desktop)
     await tab.inspect('stale-preview')
-    await tab.confirm('Apply 31 changes', '/stale/to/')
+    await tab.finish('Apply 30 changes')
     assert.deepEqual(await stored(client, '/stale/to/'), await stored(client, '/stale/from/'))
   },
 
@@ -87,7 +88,7 @@ export const editSteps: Steps = {
     await startMove(tab, 'Rename', '/lost/a', '/lost/folder/')
     await tab.sees('1 to delete')
     await loseResponse(tab, 'explorer/apply')
-    await tab.confirm('Apply 2 changes', '/lost/a')
+    await tab.confirm('Rename 1 key', '/lost/a')
     assert.deepEqual(await stored(client, '/lost/'), { 'folder/a': 'new' })
 
     await tab.sees('folder/', tab.page.locator('h2'))
@@ -152,7 +153,7 @@ export const editSteps: Steps = {
     await startMove(tab, 'Rename', '/gone/', '/gone2/')
     await tab.sees('2 to delete')
     await client.kv.delete('/gone/', { prefix: true })
-    await tab.submit('Apply 4 changes', { Type: '/gone/' })
+    await tab.submit('Rename 2 keys', { Type: '/gone/' })
     await tab.sees('Nothing was written')
     await tab.sees('There is nothing to change')
     await tab.click('Close')
@@ -169,19 +170,20 @@ export const editSteps: Steps = {
     await tab.sees(/is applied as 2.*either its old or its new name/)
     await tab.page.route('**/explorer/apply', async (route) => {
       if (route.request().postDataJSON().rename.start) {
-        await client.kv.put('/steps/old/c', 'changed')
+        await client.kv.put('/steps/new/c', 'changed')
+        // The first preview finds out the outcome, and the second is the dialog's.
         await tab.page.route('**/explorer/preview', (request) => request.fulfill({ status: 403 }), { times: 2 })
       }
       await route.continue()
     })
-    await tab.submit('Apply 6 changes', { Type: '/steps/old/' })
-    await tab.sees('1 of 2 transactions were applied')
-    assert.equal(await names(), 'new/a new/b old/c')
+    await tab.submit('Rename 3 keys', { Type: '/steps/old/' })
+    await tab.sees('2 of 3 keys were written')
+    assert.equal(await names(), 'new/a new/b new/c old/c')
     await tab.dialog.getByRole('button', { name: 'Preview again' }).waitFor()
     await tab.inspect('rename-interrupted')
     await tab.page.unrouteAll()
     await tab.click('Preview again')
-    await tab.confirm('Apply 2 changes', '/steps/old/')
+    await tab.finish('Rename 1 key')
     assert.equal(await names(), 'new/a new/b new/c')
     await client.kv.delete('/steps/', { prefix: true })
   },
@@ -239,6 +241,8 @@ export const editSteps: Steps = {
     assert.deepEqual(await stored(client, '/ended/'), { a: 'new' })
     await tab.go('changes//ended/b')
     await tab.click('Undo', tab.row('deleted'))
+    await tab.sees('This skips 1 key whose lease has ended')
+    await tab.click('Discard the later writes too')
     await tab.sees('This skips 2 keys whose lease has ended')
     await tab.click('Restore them without a lease')
     await tab.confirm('Apply 2 changes', '/ended/')

@@ -63,7 +63,7 @@ export const quotaSteps: Steps = {
     assert.equal(await names(), 'yz')
 
     await client.quotas.set(prefix, { bytes })
-    await tab.confirm('Apply 4 changes', prefix)
+    await tab.finish('Apply 4 changes')
     assert.equal(await names(), 'ab')
     await client.quotas.remove(prefix)
     await client.kv.delete(prefix, { prefix: true })

@@ -324,6 +324,17 @@ test('the explorer', async (t) => {
     assert.deepEqual(Object.values(await read('u/')), ['new', 'v', 'v', 'v', 'v'])
   })
 
+  await t.test('keelsonctl: a revert first names the later writes and the renamed keys that it discards', async () => {
+    const revision = await write({ 'lost/v1/a': '1' })
+    await apply(client, { case: 'rename', value: { from: 'lost/v1/', to: 'lost/v2/', prefix: true } })
+    await write({ 'lost/v2/b': '2' })
+    const { stderr } = await ctl('revert', 'lost/v2/', `--to-revision=${revision}`, '--dry-run')
+    assert.match(
+      stderr,
+      /^Warning: .* under neither name.*"lost\/v2\/a"\.\nWarning: .*later writes.*"lost\/v2\/b"\.\n$/,
+    )
+  })
+
   await t.test('keelsonctl: an export is imported byte for byte, and a malformed file changes nothing', async () => {
     await using files = await temporaryDirectory()
     const importFile = async (name: string, content: string, ...flags: string[]) => {

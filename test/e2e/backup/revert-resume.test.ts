@@ -93,7 +93,7 @@ test('a large revert', async (t) => {
     await mistake.client.kv.put('raced/20', 'newer')
     held.signal('SIGCONT')
     assert.equal((await held.ended()).code, 1)
-    assert.match(held.transcript(), /changed in the meantime.*run the same command again/)
+    assert.match(held.transcript(), /raced\/20.* has changed in the meantime.*run the same command again/)
     assert.equal(String((await mistake.client.kv.get('raced/20')).kvs[0]?.value), 'newer')
     assert.equal((await mistake.run()).status, 0)
     assert.equal(await mistake.countRestored(), keyCount)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { generateX25519Identity, identityToRecipient } from 'age-encryption'
 import { TestServer } from '../../../src/testing/index.ts'
@@ -18,7 +19,7 @@ async function run({ endpoints }: { readonly endpoints: readonly string[] }, ...
   const output = new PassThrough()
   const flags = [`--endpoints=${endpoints}`, '--dial-timeout=60s', '--command-timeout=60s']
   await runProgram(program, [...words, ...flags], {}, { stdin: new PassThrough(), stdout: output, stderr: output })
-  return String(output.read())
+  return text(output.end())
 }
 
 test('one prefix returns from an encrypted snapshot after a compaction', async (t) => {

@@ -257,9 +257,9 @@ export const mutants: Readonly<Record<string, readonly Patch[]>> = {
   ],
   'revert-keeps-new-keys': [
     patch(
-      'protocols/api/explorer/plan.ts',
-      'if (isSame(now, old))',
-      'if (BROKEN && !old) return; else if (isSame(now, old))',
+      'operations/edits/plan.ts',
+      'if (isSame(now, wanted)) this.unchanged++\n    else if (rules.keep',
+      'if (BROKEN && !old) return; else if (isSame(now, wanted)) this.unchanged++\n    else if (rules.keep',
     ),
   ],
   'quota-usage-wrong-after-start': [

@@ -2,6 +2,8 @@
 
 import type { TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
 import type * as Wire from '../../../generated/keelson/explorer.ts'
+import { applyEdit, type EditingMember, previewEdit } from '../../../operations/edits/member.ts'
+import { requireReadableSpan } from '../../../operations/edits/plan-from-store.ts'
 import { Code, RequestError } from '../../../rules/errors.ts'
 import { exactErrorMs } from '../../../rules/revision-time.ts'
 import { listChanges } from '../../../state/mvcc/explore/changes.ts'
@@ -15,9 +17,6 @@ import { header } from '../calls/header.ts'
 import type { Call, MemberPort } from '../calls/member-port.ts'
 import { failure, type ResponseStream, type Timers } from '../calls/service.ts'
 import { checkTxnQuota } from '../services/kv.ts'
-import { planEdit, requireReadableSpan } from './edits.ts'
-import { measureGrowth } from './growth.ts'
-import { EditPlan } from './plan.ts'
 import { type RevisionTime, type RevisionTimes, unknownTime } from './revision-times.ts'
 import { search } from './search.ts'
 
@@ -30,11 +29,6 @@ export interface ExplorerPorts {
 
 /** Indexed by `WeighOrder`. */
 const orders: readonly UsageOrder[] = ['bytes', 'keys', 'writes', 'historyBytes', 'totalBytes']
-
-const stalePreviewError = failure(
-  Code.Aborted,
-  'keelson: the keys have changed since the preview, and nothing was written: preview again',
-)
 
 /** Each is compared with every changed key. */
 const excludedPrefixesMax = 16
@@ -136,43 +130,23 @@ export class Explorer {
     }
   }
 
-  async preview(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
-    const { plan, reader } = await this.#plan(request)
-    const response = this.#editResponse(plan, reader.revision)
-    if (request.edit?.case !== 'revert') return response
-    const revert = request.edit.value
-    const growth = revert.wholeGrowth ?? (await measureGrowth(reader, revert, plan))
-    if (plan.next !== '' || growth.rowBytes === 0) return { ...response, growth }
+  preview(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
+    return previewEdit(this.#editingMember(), request)
+  }
+
+  apply(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
+    return applyEdit(this.#editingMember(), request)
+  }
+
+  #editingMember(): EditingMember {
+    const backend = this.#backend
     return {
-      ...response,
-      growth,
-      hazard: await this.#findHazard(reader, revert, growth, revert.earlierGrowth === undefined),
+      requestBytesMax: backend.limits.maxRequestBytes,
+      openReader: () => this.#linearize().then(() => this.#openReader()),
+      header: (revision) => header(backend, revision),
+      findHazard: (forecast, pause) => backend.findRevertHazard(forecast, pause),
+      propose: (txn) => this.#propose(txn),
     }
-  }
-
-  async apply(request: Wire.EditRequest): Promise<Wire.EditResponseInit> {
-    const { plan, reader } = await this.#plan(request)
-    if (request.digest === '') throw failure(Code.InvalidArgument, 'keelson: an edit needs the digest of its preview')
-    if (request.digest !== plan.digest) throw stalePreviewError
-    if (plan.txn.success.length === 0) return this.#editResponse(plan, reader.revision)
-    const revert = request.edit?.case === 'revert' ? request.edit.value : undefined
-    if (revert?.wholeGrowth !== undefined) {
-      const isOneTransaction = revert.earlierGrowth === undefined && plan.next === ''
-      const hazard = await this.#findHazard(reader, revert, revert.wholeGrowth, isOneTransaction)
-      if (hazard !== undefined) return { header: header(this.#backend, reader.revision), hazard }
-    }
-    const result = await this.#propose(plan.txn)
-    if (!result.succeeded) throw stalePreviewError
-    return this.#editResponse(plan, result.revision)
-  }
-
-  #findHazard(
-    reader: KeyspaceReader,
-    { revision }: Wire.Revert,
-    growth: Wire.EditGrowth,
-    isOneTransaction: boolean,
-  ): Promise<string | undefined> {
-    return this.#backend.findRevertHazard({ revision, growth, isOneTransaction }, () => reader.yieldOneIteration())
   }
 
   #openReader(): KeyspaceReader {
@@ -194,28 +168,6 @@ export class Explorer {
       return { sinceRevision: sample.revision, sinceMs: sample.atMs }
     const { timeMs, timeErrorMs } = this.#timeOf(compactRevision)
     return { sinceRevision: compactRevision, sinceMs: timeErrorMs <= exactErrorMs ? timeMs : 0 }
-  }
-
-  async #plan(request: Wire.EditRequest): Promise<{ plan: EditPlan; reader: KeyspaceReader }> {
-    await this.#linearize()
-    const reader = this.#openReader()
-    const { edit, namespaceBytes } = request
-    const batched = edit !== undefined && edit.case !== 'import' && edit.value.batched
-    const plan = new EditPlan(this.#backend.limits.maxRequestBytes, { batched, namespaceBytes })
-    await planEdit(reader, request, plan)
-    return { plan, reader }
-  }
-
-  #editResponse({ changes, unchanged, digest, next }: EditPlan, revision: number): Wire.EditResponseInit {
-    return {
-      header: header(this.#backend, revision),
-      changes,
-      unchanged,
-      digest,
-      next,
-      knowsIncludeLeased: true,
-      knowsReleasedLocks: true,
-    }
   }
 
   #linearize(): Promise<void> {

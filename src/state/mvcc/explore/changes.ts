@@ -19,6 +19,10 @@ export interface ChangedRevision {
   readonly keys: { readonly key: string; readonly version: number }[]
   /** The number of changed keys. */
   count: number
+  /** How many of them were deleted. */
+  deletedCount: number
+  /** The stored size of their writes. */
+  bytes: number
   /** The longest prefix that all changed keys share. */
   commonPrefix: string
   /** True if the revision also changed keys that the query or the caller's permissions leave out. */
@@ -51,8 +55,9 @@ export async function listChanges(
         const key = index.slots.keyOf(slot)
         if (excludedPrefixes.some((excluded) => key.startsWith(excluded))) break
         const version = index.versionOf(slot, record)
+        const bytes = index.rowBytesOf(slot, record)
         if (version === 0 || !deletesOnly)
-          addChange(found, { revision, sub: index.subRevisionOf(slot, record), key, version })
+          addChange(found, { revision, sub: index.subRevisionOf(slot, record), key, version, bytes })
         for (const displaced of found.size > 2 * limit ? sortFound().slice(limit) : []) {
           found.delete(displaced.revision)
           floor = Math.max(floor, displaced.revision)
@@ -65,7 +70,7 @@ export async function listChanges(
   let bytes = 0
   for (const { lastSub, ...change } of sortFound()) {
     if (revisions.length >= limit || bytes > listBytesMax) return { revisions, more: true }
-    const partial = change.count <= lastSub || (await reader.hasWrite(change.revision, lastSub + 1))
+    const partial = change.count <= lastSub || (await reader.readWrite(change.revision, lastSub + 1)) !== undefined
     revisions.push({ ...change, partial })
     bytes += change.keys.reduce((sum, { key }) => sum + key.length, change.commonPrefix.length)
   }
@@ -74,11 +79,27 @@ export async function listChanges(
 
 function addChange(
   found: Map<number, FoundRevision>,
-  { revision, sub, key, version }: { revision: number; sub: number; key: string; version: number },
+  {
+    revision,
+    sub,
+    key,
+    version,
+    bytes,
+  }: { revision: number; sub: number; key: string; version: number; bytes: number },
 ): void {
-  const change = found.get(revision) ?? { revision, keys: [], count: 0, commonPrefix: key, lastSub: 0 }
+  const change = found.get(revision) ?? {
+    revision,
+    keys: [],
+    count: 0,
+    deletedCount: 0,
+    bytes: 0,
+    commonPrefix: key,
+    lastSub: 0,
+  }
   change.lastSub = Math.max(change.lastSub, sub)
   found.set(revision, change)
+  change.bytes += bytes
+  if (version === 0) change.deletedCount++
   if (++change.count <= maxKeysPerRevision) change.keys.push({ key, version })
   if (key.startsWith(change.commonPrefix)) return
   let shared = 0

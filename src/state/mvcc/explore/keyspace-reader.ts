@@ -173,9 +173,16 @@ export class KeyspaceReader {
     throw this.state.reportLostRow({ main, sub })
   }
 
-  /** True if the revision `main` has a write with the number `sub`, of any key. */
-  async hasWrite(main: number, sub: number): Promise<boolean> {
-    return ((await this.#readRow(main, sub)) ?? (await this.#readRow(main, sub, true))) !== undefined
+  /** The revision of the slot's last put or deletion up to `at`, or 0 if there is none. */
+  lastWriteOf(slot: number, at: number = this.revision): number {
+    const record = slot < 0 ? notFound : this.recordAt(slot, at)
+    return record === notFound ? 0 : this.index.mainRevisionOf(slot, record)
+  }
+
+  /** Reads the write with the number `sub` of revision `main`, whether or not the caller may read its key. A deletion has version 0. */
+  async readWrite(main: number, sub: number): Promise<KeyValue | undefined> {
+    const row = (await this.#readRow(main, sub)) ?? (await this.#readRow(main, sub, true))
+    return row && decodeRow(row)
   }
 
   async #readRow(main: number, sub: number, isTombstone = false): Promise<Buffer | undefined> {

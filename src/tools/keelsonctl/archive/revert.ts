@@ -1,12 +1,11 @@
 /** `archive revert`: like `revert`, but with the old keys from an archive. It uses only etcd's API. */
 
 import { formatTime } from '../../../base/human-time.ts'
+import { txnKeysMax } from '../../../operations/edits/model.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { hasReason } from '../../../rules/errors.ts'
-import { txnKeysMax } from '../revert/batches.ts'
 import { readConnectedCluster } from '../revert/connected-cluster.ts'
-import { backupRevertFlags, revertKeys } from '../revert/keys.ts'
-import { checkRevertArguments, revertFlags } from '../revert/preview.ts'
+import { backupRevertFlags, checkRevertArguments, revertFlags } from '../revert/preview.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { readArchivedKeys } from './diff.ts'
@@ -65,6 +64,7 @@ ${archiveHelp}`,
       to_time: formatTime(reached.timeMs),
       complete_until: formatCompleteUntil(reached),
     }
-    await revertKeys(session, prefix, { keys, clusterId, description: describeChoice(point, reached), json }, flags)
+    const old = { keys, revision: reached.revision, clusterId, description: describeChoice(point, reached), json }
+    await (await import('../revert/run.ts')).revertKeys(session, prefix, old, flags)
   },
 })

@@ -18,6 +18,12 @@ export const revertFlags = {
 }
 export type RevertFlags = FlagValues<typeof revertFlags>
 
+export const backupRevertFlags = {
+  'only-deleted': bool('only recreate the keys that no longer exist; keep later updates and new keys'),
+  'other-cluster': bool('allow a backup of another cluster, such as the one that this cluster was restored from'),
+}
+export type BackupRevertFlags = FlagValues<typeof revertFlags & typeof backupRevertFlags>
+
 /** Returns the prefix, which is empty with `--all`. */
 export function checkRevertArguments(
   session: Session,

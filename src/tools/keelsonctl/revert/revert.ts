@@ -1,13 +1,12 @@
 /** `revert`: restores the keys under a prefix to their state at a revision. */
 
+import { txnKeysMax } from '../../../operations/edits/model.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { integer, text } from '../../../platform/command-line/flags.ts'
 import { command } from '../shared/command.ts'
 import { parseKeyArgument } from '../shared/explorer.ts'
 import { sourceFlags } from '../snapshot/source.ts'
-import { txnKeysMax } from './batches.ts'
-import { backupRevertFlags } from './keys.ts'
-import { checkRevertArguments, revertFlags } from './preview.ts'
+import { backupRevertFlags, checkRevertArguments, revertFlags } from './preview.ts'
 
 const snapshotFlags = { ...backupRevertFlags, ...sourceFlags }
 
@@ -17,7 +16,8 @@ export const revert = command({
   summary: 'Restores the keys under a prefix to their state at a revision or in a snapshot',
   description: `Restores changed and deleted keys, and deletes newly created ones. This creates a new revision, so a revert can itself be
 reverted. A key that now has a lease, such as a held lock, is skipped, unless it existed without one at that revision.
-The deleted key of a released lock or a resigned leader is skipped too.
+The deleted key of a released lock or a resigned leader is skipped too. Before it writes, the command warns of later writes
+that it discards, and of renamed keys that would remain under neither name.
 
 Up to 10,000 keys or the member's --max-request-bytes are written in one transaction. A larger revert first copies the old
 keys to a private file in $XDG_STATE_HOME/keelson (by default ~/.local/state/keelson), and then writes several transactions.
@@ -45,6 +45,6 @@ and --to-revision defaults to the snapshot's revision.`,
     }
     const unused = Object.keys(snapshotFlags).find((flag) => given.has(flag))
     if (unused !== undefined) throw badArguments(`--${unused} needs --from-snapshot`)
-    await (await import('./history.ts')).revertFromHistory(session, key, revision, flags)
+    await (await import('./run.ts')).revertToRevision(session, parseKeyArgument(key), revision, flags)
   },
 })

@@ -14,7 +14,8 @@ import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
 import { withSnapshotFile } from '../snapshot/file.ts'
 import type { SourceFlags } from '../snapshot/source.ts'
-import { type BackupRevertFlags, revertKeys } from './keys.ts'
+import type { BackupRevertFlags } from './preview.ts'
+import { revertKeys } from './run.ts'
 
 type Flags = BackupRevertFlags & SourceFlags & { readonly 'from-snapshot': string; readonly 'to-revision': number }
 
@@ -44,7 +45,7 @@ export async function revertFromSnapshot(session: Session, prefix: string, flags
       `${name} is not of this cluster. If it precedes a restore or a quorum recovery, or you mean to use another cluster's keys, add --other-cluster`,
     )
   }
-  const source = { keys, description: `revision ${revision} in ${name}`, json: { to_revision: revision } }
+  const source = { keys, revision, description: `revision ${revision} in ${name}`, json: { to_revision: revision } }
   await revertKeys(session, prefix, source, flags)
 }
 

@@ -54,10 +54,12 @@ export function formatChanges(session: Session, changes: readonly KeyChange[]): 
 }
 
 export function changesJson(changes: readonly KeyChange[]) {
-  return changes.map(({ action, key, hasLiveLease, isReleasedLock }) => ({
+  return changes.map(({ action, key, hasLiveLease, isReleasedLock, isLaterWrite, isMoved }) => ({
     action: actionNames.get(action),
     key: keyToBytes(key),
     has_live_lease: hasLiveLease || undefined,
     is_released_lock: isReleasedLock || undefined,
+    is_later_write: isLaterWrite || undefined,
+    is_moved: isMoved || undefined,
   }))
 }

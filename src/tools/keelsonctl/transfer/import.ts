@@ -4,19 +4,19 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { keyToBytes } from '../../../base/bytes.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { codeOf } from '../../../client/errors.ts'
-import { ChangeAction, type EditResponse, ExplorerService, KeyChange } from '../../../generated/keelson/explorer.ts'
+import { ChangeAction, type EditResponse, KeyChange } from '../../../generated/keelson/explorer.ts'
+import { type Batch, previewBatches, writeBatches } from '../../../operations/edits/batches.ts'
+import { type Cluster, exceedsRequestBytes } from '../../../operations/edits/model.ts'
 import { describeLargestPair, splitIntoBatches } from '../../../operations/key-files/batches.ts'
 import type { Pair, ReadOptions } from '../../../operations/key-files/key-files.ts'
 import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, text } from '../../../platform/command-line/flags.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
 import { errorCode } from '../../../platform/io/files.ts'
-import { Code, hasReason } from '../../../rules/errors.ts'
 import { parseFlagChoice, singleArgument } from '../shared/arguments.ts'
-import { createBulkWriter } from '../shared/bulk-writer.ts'
 import { command } from '../shared/command.ts'
-import { callExplorer, changesJson, formatChanges, parseKeyArgument } from '../shared/explorer.ts'
+import { connectCluster, openFrontend, warnOfLosses } from '../shared/edits.ts'
+import { changesJson, formatChanges, parseKeyArgument } from '../shared/explorer.ts'
 import type { Report, Session } from '../shared/session.ts'
 import type { ImportJob, ImportResult } from './import-thread.ts'
 
@@ -58,74 +58,47 @@ Keys that had a lease when the file was written, such as locks, are skipped, bec
     }))
     const isSkipped = ({ isLeased = false }: Pair): boolean => isLeased && !flags['include-leased']
     const pairs = all.filter((pair) => !isSkipped(pair))
-    const batches = splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes)
-    const previews = await previewBatches(session, batches, pairs.length)
-    if (!flags['dry-run']) await applyBatches(session, batches, previews, pairs.length)
+    const cluster = connectCluster(session)
+    const batches = await previewImport(session, cluster, pairs)
+    const previews = batches.map(({ preview }) => preview)
+    warnOfLosses(
+      session,
+      previews.flatMap(({ changes }) => changes),
+    )
+    if (!flags['dry-run']) {
+      using frontend = openFrontend(session, 'importing', 'import the file again')
+      await writeBatches(cluster, batches, frontend)
+    }
     await session.print(importReport(session, previews, all.filter(isSkipped), flags['dry-run']))
   },
 })
 
-async function previewBatches(session: Session, batches: readonly Pair[][], total: number): Promise<EditResponse[]> {
+async function previewImport(
+  session: Session,
+  cluster: Cluster<EditResponse>,
+  pairs: readonly Pair[],
+): Promise<Batch<EditResponse>[]> {
   // A password prompt must come before the progress line.
   await session.client()
-  using progress = showProgress({ label: 'comparing', unit: 'keys', total })
-  const previews: EditResponse[] = []
-  for (const batch of batches) {
-    previews.push(await sendBatch(session, 'preview', batch))
-    progress.add(batch.length)
-  }
-  return previews
-}
-
-async function applyBatches(
-  session: Session,
-  batches: readonly Pair[][],
-  previews: readonly EditResponse[],
-  total: number,
-): Promise<void> {
-  using progress = showProgress({ label: 'importing', unit: 'keys', total })
-  const write = createBulkWriter(session, progress)
-  for (const [i, batch] of batches.entries()) {
+  using progress = showProgress({ label: 'comparing', unit: 'keys', total: pairs.length })
+  const batches: Batch<EditResponse>[] = []
+  for (const part of splitIntoBatches(pairs, session.globals['max-request-bytes'] || defaultRequestBytes)) {
+    const entries = part.map(({ key, value }) => ({ key, value: keyToBytes(value) }))
     try {
-      await write(() => sendBatch(session, 'apply', batch, previews[i]?.digest))
-    } catch (error) {
-      progress.clear()
-      const advice = 'Import the file again to apply the rest.'
-      if (i > 0) session.printStderr(`${i} of ${batches.length} transactions were applied. ${advice}`)
-      throw error
+      for await (const batch of previewBatches(cluster, [{ case: 'import', value: { entries } }])) batches.push(batch)
+    } catch (cause) {
+      if (!exceedsRequestBytes(cause)) throw cause
+      throw new Failure(ExitCode.Error, `${describeOversized(part)} (${errorMessage(cause)})`, { cause })
     }
-    progress.add(batch.length)
+    progress.add(part.length)
   }
+  return batches
 }
 
-async function sendBatch(
-  session: Session,
-  step: 'preview' | 'apply',
-  batch: readonly Pair[],
-  digest = '',
-): Promise<EditResponse> {
-  const entries = batch.map(({ key, value }) => ({ key, value: keyToBytes(value) }))
-  const edit = { case: 'import', value: { entries } } as const
-  try {
-    return await callExplorer(session, ExplorerService.methods[step], { edit, digest })
-  } catch (cause) {
-    if (!exceedsRequestLimit(cause)) throw cause
-    const text =
-      batch.length === 1
-        ? `cannot import the key ${describeLargestPair(batch)}: it exceeds the request limit. Remove it from the file, or raise --max-request-bytes on the members and pass the same flag to keelsonctl`
-        : `cannot import a batch of ${batch.length} keys: it exceeds the request limit. Pass the members' --max-request-bytes to keelsonctl, which then sends smaller batches. The largest key is ${describeLargestPair(batch)}`
-    throw new Failure(ExitCode.Error, `${text} (${errorMessage(cause)})`, { cause })
-  }
-}
-
-/** The limit is checked by this client, by the member's gRPC server, by its plan of the edit, and before the proposal. */
-function exceedsRequestLimit(error: unknown): boolean {
-  const code = codeOf(error)
-  if (code === Code.ResourceExhausted) return /^(Attempted to send|grpc: received) message/.test(errorMessage(error))
-  return (
-    hasReason(error, 'RequestTooLarge') ||
-    (code === Code.InvalidArgument && errorMessage(error).includes('(--max-request-bytes)'))
-  )
+function describeOversized(batch: readonly Pair[]): string {
+  return batch.length === 1
+    ? `cannot import the key ${describeLargestPair(batch)}: it exceeds the request limit. Remove it from the file, or raise --max-request-bytes on the members and pass the same flag to keelsonctl`
+    : `cannot import a batch of ${batch.length} keys: it exceeds the request limit. Pass the members' --max-request-bytes to keelsonctl, which then sends smaller batches. The largest key is ${describeLargestPair(batch)}`
 }
 
 async function readPairs(session: Session, path: string, { format, flatten }: Required<ReadOptions>): Promise<Pair[]> {

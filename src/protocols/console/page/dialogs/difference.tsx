@@ -1,29 +1,40 @@
 /** The full diff of one key in an edit. A preview carries only excerpts, so the values are read here. */
+
+import { type Change, type Edit, isDelete, type Revert } from '../../../../operations/edits/model.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
-import type { Edit, KeyChange } from '../../messages.ts'
-import { decodeBase64, range } from '../server/etcd.ts'
+import { toBytes } from '../server/edits.ts'
+import { range } from '../server/etcd.ts'
 import { Comparison } from '../ui/comparison.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { KeyText } from '../ui/parts.tsx'
 
-export interface PlannedChange extends KeyChange {
+export interface PlannedChange extends Change {
   readonly edit: Edit
   /** The revision at which the edit was previewed. */
   readonly revision: number
 }
 
-async function loadValues({ edit, revision, action, ...change }: PlannedChange, signal: AbortSignal): Promise<Bytes[]> {
-  const key = decodeBase64(change.key)
+async function loadValues(change: PlannedChange, signal: AbortSignal): Promise<Bytes[]> {
+  const { key, edit, revision } = change
   const read = async (key: Bytes, revision: number) =>
-    (await range({ key, prefix: false }, { revision }, signal)).kvs[0]?.value ?? ''
-  const readAfter = () => {
-    if (action === 'DELETE') return ''
-    if ('import' in edit) return decodeBase64(edit.import.entries.find((entry) => entry.key === change.key)?.value)
-    if ('revert' in edit) return read(key, Number(edit.revert.revision))
-    const { from, to } = 'copy' in edit ? edit.copy : edit.rename
-    return read(decodeBase64(from) + key.slice(decodeBase64(to).length), revision)
+    (await range({ key, prefix: false }, { revision }, signal)).kvs[0]
+  // An undo of several revisions restores the value from before the first one that changed the key.
+  const readOld = async ({ revision, alsoUndo = [] }: Revert) => {
+    for (const undone of alsoUndo.length > 0 ? [revision + 1, ...alsoUndo] : []) {
+      const [before, after] = await Promise.all([read(key, undone - 1), read(key, undone)])
+      if (before?.modRevision !== after?.modRevision) return before
+    }
+    return read(key, revision)
   }
-  return Promise.all([read(key, revision), readAfter()])
+  const readAfter = async (): Promise<Bytes | undefined> => {
+    if (isDelete(change)) return undefined
+    if (edit.case === 'revert') return (await readOld(edit.value))?.value
+    if (edit.case !== 'import') return (await read(edit.value.from + key.slice(edit.value.to.length), revision))?.value
+    const entry = edit.value.entries.find((each) => each.key === key)
+    return entry && toBytes(entry.value)
+  }
+  const [before, after] = await Promise.all([read(key, revision), readAfter()])
+  return [before?.value ?? '', after ?? '']
 }
 
 export function Difference({ change }: { change: PlannedChange }) {
@@ -31,7 +42,7 @@ export function Difference({ change }: { change: PlannedChange }) {
   return (
     <>
       <p>
-        Difference in <KeyText bytes={decodeBase64(change.key)} />
+        Difference in <KeyText bytes={change.key} />
       </p>
       <Loaded load={load}>
         {([before = '', after = '']) => (

@@ -1,7 +1,7 @@
 /** Import and export. */
 import { useRef } from 'preact/hooks'
 import { collectPages, describeLargestPair, splitIntoBatches } from '../../../../operations/key-files/batches.ts'
-import { downloadFileName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
+import { downloadFileName, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { type FileFormat, findFormat } from '../../../../operations/key-files/documents.ts'
 import { keyFileLimits, type Pair, readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
 import { formatQuantity } from '../formats/units.ts'
@@ -13,11 +13,12 @@ import { Checkbox, Field, type FormValues, Select } from '../ui/form.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Excerpt, KeyText } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
-import { preview } from './preview.tsx'
+import { usePreview } from './preview.tsx'
 import { SelectionText } from './selection.tsx'
 
 export function Import() {
   const input = useRef<HTMLInputElement>(null)
+  const { status, preview } = usePreview()
   const work: DialogWork = async (fields, closed) => {
     const file = input.current?.files?.[0]
     if (file === undefined) throw new Error('Choose a file first.')
@@ -37,7 +38,8 @@ export function Import() {
         `The key ${describeLargestPair(oversized)}, exceeds the request limit. Remove it from the file, or raise --max-request-bytes on the members.`,
       )
     const edits = splitIntoBatches(pairs, session().maxRequestBytes).map((batch) => ({
-      import: { entries: batch.map(({ key, value }) => ({ key: btoa(key), value: btoa(value) })) },
+      case: 'import' as const,
+      value: { entries: batch.map(({ key, value }) => ({ key, value: toUint8Array(value) })) },
     }))
     const skipped = all.length - pairs.length
     if (skipped > 0)
@@ -51,7 +53,7 @@ export function Import() {
     )
   }
   return (
-    <FormDialog title="Import" action="Preview" onlyReads work={work}>
+    <FormDialog title="Import" action="Preview" onlyReads status={status} work={work}>
       <p>
         JSON or YAML: an export of this console, a mapping of keys to values, or the output of{' '}
         <code>etcdctl get -w json</code>.

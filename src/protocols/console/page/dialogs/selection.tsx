@@ -12,7 +12,7 @@ import { PreviewDialog } from '../ui/preview-dialog.tsx'
 import { Table } from '../ui/table.tsx'
 import { Timeline } from '../ui/timeline.tsx'
 import { useWriteStatus } from '../ui/write-status.tsx'
-import { confirmationText, preview } from './preview.tsx'
+import { confirmationText, usePreview } from './preview.tsx'
 
 export function SelectionText({ selection: { key, prefix } }: { selection: Selection }) {
   if (key === '') return <>all keys</>
@@ -27,13 +27,18 @@ export function SelectionText({ selection: { key, prefix } }: { selection: Selec
 export function Restore({ selection, revision }: { selection: Selection; revision: number | undefined }) {
   const { key, prefix } = selection
   const [chosen, setChosen] = useState(revision)
+  const { status, preview } = usePreview()
   const work: DialogWork = (fields, closed) => {
-    const revert = { key: btoa(key), prefix, revision: fields('revision'), batched: true }
+    const revert = { key, prefix, revision: Number(fields('revision')) }
     const next = buildPageUrl(prefix ? 'keys' : 'history', key)
-    return preview(`Restore revision ${revert.revision}`, { name: key, edits: [{ revert }], next }, closed)
+    return preview(
+      `Restore revision ${revert.revision}`,
+      { name: key, edits: [{ case: 'revert', value: revert }], next },
+      closed,
+    )
   }
   return (
-    <FormDialog title="Restore" action="Preview" onlyReads work={work}>
+    <FormDialog title="Restore" action="Preview" onlyReads status={status} work={work}>
       <p>
         Put <SelectionText selection={selection} /> back to an earlier revision. This is a new write, so the history
         stays.
@@ -55,15 +60,16 @@ function completeTarget({ key, prefix }: Selection, to: Bytes): Bytes {
 
 export function Move({ selection, verb }: { selection: Selection; verb: 'Copy' | 'Rename' }) {
   const { key, prefix } = selection
+  const { status, preview } = usePreview()
   const work: DialogWork = (fields, closed) => {
     const to = completeTarget(selection, parseEscaped(fields('to')))
-    const move = { from: btoa(key), to: btoa(to), prefix, batched: true }
+    const move = { case: verb === 'Copy' ? 'copy' : 'rename', value: { from: key, to, prefix } } as const
     const next = prefix ? folderUrl(to) : keyUrl(to)
-    const plan = verb === 'Copy' ? { name: to, edits: [{ copy: move }] } : { name: key, edits: [{ rename: move }] }
-    return preview(`${verb} ${confirmationText(key)} to ${confirmationText(to)}`, { ...plan, next }, closed)
+    const plan = { name: verb === 'Copy' ? to : key, edits: [move], next }
+    return preview(`${verb} ${confirmationText(key)} to ${confirmationText(to)}`, plan, closed)
   }
   return (
-    <FormDialog title={verb} action="Preview" onlyReads work={work}>
+    <FormDialog title={verb} action="Preview" onlyReads status={status} work={work}>
       <p>
         {verb} <SelectionText selection={selection} />.
       </p>

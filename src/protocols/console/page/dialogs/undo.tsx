@@ -1,9 +1,12 @@
 /** Undoes a row of the Changes screen. Its filters may show only a part of the revision, so the revision is read again. */
+import type { ComponentChildren } from 'preact'
+import type { Edit, Revert } from '../../../../operations/edits/model.ts'
+import { findParts, type RevisionSummary } from '../../../../operations/edits/parts.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type ChangedRevision, type ChangesResponse, routes } from '../../messages.ts'
 import { formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
-import { call } from '../server/requests.ts'
+import { call, session } from '../server/requests.ts'
 import { openDialog } from '../ui/dialog.tsx'
 import { Button, KeyText } from '../ui/parts.tsx'
 import { confirmationText, EditDialog, type Plan } from './preview.tsx'
@@ -24,23 +27,86 @@ async function readRevision(revision: number, prefix: Bytes, signal: AbortSignal
   )
 }
 
-function revertTo(revision: number, prefix: Bytes) {
-  return { key: btoa(prefix), prefix: true, revision: String(revision), batched: true }
+/** The revisions around one in which its other parts are sought. A member lists no more at once. */
+const nearbyRevisions = 200
+
+function revertTo(revision: number, prefix: Bytes, more: Partial<Revert> = {}): Edit {
+  return { case: 'revert', value: { key: prefix, prefix: true, revision, ...more } }
 }
 
-/** Restores all keys that the revision changed, as far as the user may read them. */
+interface Part extends RevisionSummary {
+  readonly change: ChangedRevision
+}
+
+function summarize(change: ChangedRevision): Part {
+  const timeMs = int64ToNumber(change.time_ms)
+  return {
+    change,
+    revision: int64ToNumber(change.revision),
+    keys: change.keys.map(({ key }) => decodeBase64(key)),
+    count: int64ToNumber(change.count),
+    deletedCount: int64ToNumber(change.deleted_count),
+    bytes: int64ToNumber(change.bytes),
+    fromMs: timeMs === 0 ? Number.NEGATIVE_INFINITY : timeMs - int64ToNumber(change.time_error_ms),
+    toMs: timeMs === 0 ? Number.POSITIVE_INFINITY : timeMs,
+  }
+}
+
+function readParts(own: Part, signal: AbortSignal): Promise<Part[]> {
+  return findParts(own, session().maxRequestBytes, async (side, revision) => {
+    const request = { before: side === 'before' ? revision : revision + 1 + nearbyRevisions, limit: nearbyRevisions }
+    const { revisions = [] } = await call<ChangesResponse>(routes.changes, request, signal)
+    const listed = revisions.map(summarize)
+    return side === 'before' ? listed : listed.filter((other) => other.revision > revision).reverse()
+  })
+}
+
+function listRevisions(parts: readonly Part[]): string {
+  const numbers = new Intl.ListFormat('en').format(parts.map(({ revision }) => String(revision)))
+  return `${parts.length > 1 ? 'revisions' : 'revision'} ${numbers}`
+}
+
+/** Restores all keys that the revisions changed, as far as the user may read them. The revisions between them stay. */
+function planUndo(parts: readonly Part[], more?: ComponentChildren): Plan {
+  const [first = 0, ...alsoUndo] = parts.map(({ revision }) => revision)
+  const folder = parts.map(({ change }) => findFolder(change)).reduce(findCommonFolder)
+  const unreadable = parts.filter(({ change }) => change.partial)
+  const partial = unreadable.length > 0 && (
+    <p>
+      The {listRevisions(unreadable)} also changed keys that you may not read, so this undoes only a part. If keys were
+      moved, they can end up under neither name. An administrator can undo all of it.
+    </p>
+  )
+  return {
+    name: folder.length > 1 ? folder : `revision ${first}`,
+    edits: [revertTo(first - 1, folder, { undo: true, alsoUndo, readableOnly: true })],
+    scope: `This undoes only ${listRevisions(parts)}. A large edit takes several revisions, and any others stay.`,
+    omission: (partial || more) && [partial, more],
+  }
+}
+
+function findCommonFolder(a: Bytes, b: Bytes): Bytes {
+  let length = 0
+  while (length < a.length && a[length] === b[length]) length++
+  return a.slice(0, a.slice(0, length).lastIndexOf('/') + 1)
+}
+
 export function Undo({ change }: { change: ChangedRevision }) {
   const revision = int64ToNumber(change.revision)
   const plan = async (signal: AbortSignal): Promise<Plan> => {
-    const whole = await readRevision(revision, '', signal)
-    const folder = findFolder(whole)
-    return {
-      name: folder.length > 1 ? folder : `revision ${revision}`,
-      edits: [{ revert: { ...revertTo(revision - 1, folder), undo: true, readable_only: true } }],
-      omission:
-        whole.partial &&
-        `Revision ${revision} also changed keys that you may not read, so this undoes only a part of it. If it moved keys, they can end up under neither name. An administrator can undo the whole revision.`,
-    }
+    const own = summarize(await readRevision(revision, '', signal))
+    const parts = await readParts(own, signal)
+    const undoAll = () => openDialog(<EditDialog title={`Undo ${listRevisions(parts)}`} plan={() => planUndo(parts)} />)
+    const otherParts = parts.length > 1 && (
+      <>
+        <p>
+          Revision {revision} seems to be part {parts.indexOf(own) + 1} of {parts.length} of one large edit, which took{' '}
+          {listRevisions(parts)}. This undoes only that part.
+        </p>
+        <Button onClick={undoAll}>Undo all {parts.length} parts instead</Button>
+      </>
+    )
+    return planUndo([own], otherParts)
   }
   return <EditDialog title={`Undo revision ${revision}`} plan={plan} />
 }
@@ -69,7 +135,7 @@ export function RestoreBefore({ change, prefix }: { change: ChangedRevision; pre
   }
   const plan = async (signal: AbortSignal): Promise<Plan> => ({
     name: prefix,
-    edits: [{ revert: revertTo(revision - 1, prefix) }],
+    edits: [revertTo(revision - 1, prefix)],
     omission: await describeOutside(signal),
   })
   return <EditDialog title={`Restore ${confirmationText(prefix)} to revision ${revision - 1}`} plan={plan} />

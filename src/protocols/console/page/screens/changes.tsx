@@ -6,7 +6,7 @@ import { findFolder, RestoreBefore, Undo } from '../dialogs/undo.tsx'
 import { buildPageUrl, type PageLocation, parseRevisionParam, type Query } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'
 import { formatTimeInput, parseTimeInput } from '../formats/time-input.ts'
-import { formatQuantity } from '../formats/units.ts'
+import { formatCount, formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
@@ -34,12 +34,18 @@ const keysListed = 3
 function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folder: Bytes; query: Query }) {
   const { revision, keys } = change
   const count = int64ToNumber(change.count)
+  const deleted = int64ToNumber(change.deleted_count)
   const hidden = count - keys.length
+  // A rename writes and deletes each key, so the sum would count it twice.
+  const summary =
+    deleted > 0 && deleted < count
+      ? `${formatQuantity(count - deleted, 'key')} written and ${formatCount(deleted)} deleted`
+      : formatQuantity(count, 'key')
   return (
     <ul>
       {count > keysListed && folder !== '' && (
         <li>
-          <b>{formatQuantity(count, 'key')}</b> under{' '}
+          <b>{summary}</b> under{' '}
           <a href={buildPageUrl('changes', folder, query)}>
             <KeyText bytes={folder} />
           </a>
@@ -53,7 +59,7 @@ function ChangedKeys({ change, folder, query }: { change: ChangedRevision; folde
           </a>
         </li>
       ))}
-      {hidden > 0 && <li class="muted">and {formatQuantity(hidden, 'more key')}</li>}
+      {hidden > 0 && <li class="muted">and {formatQuantity(hidden, 'more change')}</li>}
       {change.partial && <li class="muted">and other keys, which this view leaves out</li>}
     </ul>
   )

@@ -1,169 +1,86 @@
-/** Previews a restore, copy, rename or import as a list of transactions, and applies exactly those. */
-
+/** Connects the engine of edits to the JSON gateway. */
+import {
+  Action,
+  type Change,
+  type Cluster,
+  type EditRequest,
+  type Preview,
+} from '../../../../operations/edits/model.ts'
 import { toUint8Array } from '../../../../operations/key-files/bytes.ts'
-import { type SizeChange, writeWithinQuotas } from '../../../../rules/edit-order.ts'
-import { Code, errorTable } from '../../../../rules/errors.ts'
-import { describeRevertHazard } from '../../../../rules/revert-hazard.ts'
-import { retryAtWriteRate } from '../../../../rules/write-rate.ts'
-import { type Edit, type EditResponse, type KeyChange, routes } from '../../messages.ts'
-import { describeError } from '../formats/errors.ts'
+import { type EditResponse, type KeyChange, routes } from '../../messages.ts'
 import { decodeBase64, int64ToNumber, range } from './etcd.ts'
-import { UnknownOutcome, type WriteContext, writeOnce } from './outcome.ts'
 import { listSizeQuotas } from './quotas.ts'
-import { call, callOnce, RequestFailure } from './requests.ts'
+import { call, callOnce } from './requests.ts'
 
-/** One transaction of an edit. */
-export interface Batch {
-  readonly edit: Edit
-  readonly preview: EditResponse
+const actions = { CREATE: Action.Create, UPDATE: Action.Update, DELETE: Action.Delete, SKIP: Action.Skip }
+/** The bytes of one call of `String.fromCharCode`, whose arguments must fit on the stack. */
+const chunkBytes = 8192
+
+export function toBytes(array: Uint8Array): string {
+  let bytes = ''
+  for (let start = 0; start < array.length; start += chunkBytes)
+    bytes += String.fromCharCode(...array.subarray(start, start + chunkBytes))
+  return bytes
 }
 
-export const resumeAdvice = 'To resume, repeat the same action. Keys that are already written stay as they are.'
-const remainderAdvice = 'A new preview shows what remains to be done.'
-const compactedAdvice =
-  'A second attempt cannot work. Restore the remaining keys from a backup, with keelsonctl revert --from-snapshot or archive revert.'
-
-/** Returns the edit of the next batch, if the preview covers only the first keys. */
-function findRest({ edit, preview: { next, growth } }: Batch): Edit | undefined {
-  if (next === undefined || 'import' in edit) return undefined
-  if ('revert' in edit) return { revert: { ...edit.revert, from: next, earlier_growth: growth } }
-  return 'copy' in edit ? { copy: { ...edit.copy, start: next } } : { rename: { ...edit.rename, start: next } }
-}
-
-export async function previewEdits(edits: readonly Edit[], signal: AbortSignal): Promise<Batch[]> {
-  const batches: Batch[] = []
-  for (const first of edits) {
-    for (let edit: Edit | undefined = first; edit !== undefined;) {
-      const batch: Batch = { edit, preview: await call<EditResponse>(routes.preview, edit, signal) }
-      batches.push(batch)
-      edit = findRest(batch)
-    }
+/** Every string of an edit is a key, except in the growth, which is only passed on. The gateway accepts names in camel case. */
+function encodeRequest({ edit, ...request }: EditRequest): object {
+  if (edit.case === 'import') {
+    const entries = edit.value.entries.map(({ key, value }) => ({ key: btoa(key), value: btoa(toBytes(value)) }))
+    return { ...request, import: { entries } }
   }
-  return batches
+  const fields = Object.entries(edit.value).map(([name, value]) => [
+    name,
+    typeof value === 'string' ? btoa(value) : value,
+  ])
+  return { ...request, [edit.case]: Object.fromEntries(fields) }
 }
 
-export function isWrite({ action }: KeyChange): boolean {
-  return action !== 'SKIP'
-}
-
-function sizeChanges({ preview }: Batch): SizeChange[] {
-  return (preview.changes ?? []).map(({ key, action, before_bytes = 0, after_bytes = 0 }) => ({
-    key: decodeBase64(key),
-    action,
-    beforeBytes: before_bytes,
-    afterBytes: after_bytes,
-  }))
-}
-
-/** Returns the refusal if the writes of a revert could compact the revision that it reads. */
-export function describeHazard(batches: readonly Batch[]): string | undefined {
-  const { edit, preview: response } = batches.at(-1) ?? {}
-  if (edit === undefined || !('revert' in edit) || !response?.hazard) return undefined
-  const { key, prefix = false, revision, drop_ended_leases = false, include_leased = false, undo } = edit.revert
-  const revert = {
-    key: new TextDecoder().decode(toUint8Array(decodeBase64(key))),
-    isPrefix: prefix,
-    revision: Number(revision),
-    dropsEndedLeases: drop_ended_leases,
-    includesLeased: include_leased,
-    largestBytes: batches
-      .flatMap(sizeChanges)
-      .reduce((most, each) => Math.max(most, each.key.length + each.afterBytes), 0),
-    currentRevision: int64ToNumber(response.header.revision),
+function decodeChange(change: KeyChange): Change {
+  return {
+    key: decodeBase64(change.key),
+    action: actions[change.action],
+    before: toUint8Array(decodeBase64(change.before)),
+    after: toUint8Array(decodeBase64(change.after)),
+    beforeBytes: change.before_bytes ?? 0,
+    afterBytes: change.after_bytes ?? 0,
+    offset: change.offset ?? 0,
+    beforeLease: BigInt(change.before_lease ?? 0),
+    afterLease: BigInt(change.after_lease ?? 0),
+    hasLiveLease: change.has_live_lease ?? false,
+    isReleasedLock: change.is_released_lock ?? false,
+    isLaterWrite: change.is_later_write ?? false,
+    isMoved: change.is_moved ?? false,
   }
-  const scope = undo
-    ? '\nThat also reverts the later changes. Check it with --dry-run, or add --only-deleted to undo a delete.'
-    : ''
-  return describeRevertHazard(revert, response.hazard).replace(/^t/, 'T') + scope
 }
 
-/**
- * True if none of the batch's writes remains to be done. That would also be so if another client had deleted the sources of a
- * copy or rename, so one of the written values is checked too.
- */
-async function isInEffect({ edit, preview }: Batch): Promise<boolean> {
-  const writes = preview.changes?.filter(isWrite) ?? []
-  const { changes = [] } = await call<EditResponse>(routes.preview, edit)
-  const remaining = new Set(changes.map(({ key }) => key))
-  if (writes.some(({ key }) => remaining.has(key))) return false
-  const put = writes.find(({ action }) => action !== 'DELETE')
-  if (put === undefined) return true
-  const [kv] = (await range({ key: decodeBase64(put.key), prefix: false })).kvs
-  if (kv === undefined || kv.modRevision <= int64ToNumber(preview.header.revision)) return false
-  return kv.value.length === (put.after_bytes ?? 0) && kv.value.startsWith(decodeBase64(put.after), put.offset)
-}
-
-/** @param wholeGrowth for the first write of a revert, which the member checks again because the store may have grown */
-async function applyBatch(batch: Batch, wholeGrowth: object | undefined, context: WriteContext): Promise<void> {
-  const { edit, preview } = batch
-  const checked = 'revert' in edit ? { revert: { ...edit.revert, whole_growth: wholeGrowth } } : edit
-  const apply = () => callOnce<EditResponse>(routes.apply, { ...checked, digest: preview.digest })
-  const waitForRate = async (ms: number) => {
-    context.onWait('A write rate quota delays these changes. Keep this page open.')
-    await new Promise((resolve) => setTimeout(resolve, ms))
-    throwIfStopped(context)
+function decodeResponse({ header, changes = [], unchanged, digest, next, growth, hazard = '' }: EditResponse): Preview {
+  return {
+    header: { revision: int64ToNumber(header.revision) },
+    changes: changes.map(decodeChange),
+    unchanged: int64ToNumber(unchanged),
+    digest,
+    next: decodeBase64(next),
+    growth,
+    hazard,
   }
-  const send = async () => {
-    try {
-      if ((await retryAtWriteRate(apply, waitForRate)).hazard === undefined) return true
-    } catch (error) {
-      if (error instanceof RequestFailure && error.code === Code.Aborted) return false
-      throw error
-    }
-    throw new Error(
-      'Nothing was written, because the store has grown since the preview. The new preview says what to do.',
-    )
-  }
-  const writes = preview.changes?.filter(isWrite) ?? []
-  const creates = writes.every(({ action }) => action === 'CREATE')
-    ? { key: decodeBase64(writes[0]?.key), revision: int64ToNumber(preview.header.revision) }
-    : undefined
-  if (!(await writeOnce({ send, isInEffect: () => isInEffect(batch), creates }, context))) throw new KeysChanged()
 }
 
-class KeysChanged extends Error {
-  override readonly message = 'Keys have changed since the preview.'
-}
-
-function throwIfStopped({ signal }: WriteContext): void {
-  if (signal.aborted) throw new Error('The dialog was closed.')
-}
-
-/** Says how far an edit got before `cause` stopped it, and how to continue. */
-function explainFailure(cause: Error, applied: number, batches: readonly Batch[], isClosed: boolean): Error {
-  const reason = describeError(cause.message)
-  const isCompacted = cause.message.endsWith(errorTable.Compacted.text) && batches.some(({ edit }) => 'revert' in edit)
-  const advice = isCompacted ? compactedAdvice : isClosed ? resumeAdvice : remainderAdvice
-  if (applied > 0)
-    return new Error(
-      `${applied} of ${batches.length} transactions were applied before this error: ${reason}\n${advice}`,
-      {
-        cause,
-      },
-    )
-  if (cause instanceof KeysChanged)
-    return new Error('Nothing was written, because keys have changed since the preview. Check the new preview.', {
-      cause,
-    })
-  return cause instanceof UnknownOutcome ? new Error(`${reason}\n${advice}`, { cause }) : cause
-}
-
-/** Applies the batches one after another. `onWait` also reports the progress. */
-export async function applyEdits(batches: readonly Batch[], context: WriteContext): Promise<void> {
-  const pending = batches.filter(({ preview }) => preview.changes?.some(isWrite))
-  let applied = 0
-  try {
-    await writeWithinQuotas(pending, {
-      changesOf: sizeChanges,
-      listQuotas: listSizeQuotas,
-      write: async (batch) => {
-        throwIfStopped(context)
-        if (applied > 0) context.onWait(`${applied} of ${pending.length} transactions are applied.`)
-        await applyBatch(batch, applied === 0 ? batches.at(-1)?.preview.growth : undefined, context)
-        applied++
-      },
-    })
-  } catch (error) {
-    throw explainFailure(error as Error, applied, pending, context.signal.aborted)
+/** @param signal cancels the previews */
+export function connectCluster(signal?: AbortSignal): Cluster {
+  return {
+    async preview(request) {
+      const response = await call<EditResponse>(routes.preview, encodeRequest(request), signal)
+      // `keelsonctl console` can switch to a member of release 0.9, whose plan would not name what it destroys.
+      if (!response.knows_released_locks)
+        throw new Error('This page comes from a newer release than the member that now serves it. Reload the page.')
+      return decodeResponse(response)
+    },
+    apply: async (request) => decodeResponse(await callOnce(routes.apply, encodeRequest(request))),
+    async get(key) {
+      const [kv] = (await range({ key, prefix: false })).kvs
+      return kv && { value: toUint8Array(kv.value), modRevision: kv.modRevision }
+    },
+    listQuotas: listSizeQuotas,
   }
 }

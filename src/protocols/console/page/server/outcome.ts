@@ -1,36 +1,19 @@
 /**
- * Finds out the outcome of a write whose response was lost.
+ * Confirms a single write of the page, with the retries that edits use.
  *
- * Each write of keys compares the revisions that the user saw, so it is safe to send again. If the comparison then fails, either
- * the first attempt has succeeded or another client was faster, and the keys show which.
- *
- * A write that only creates keys is the exception: its comparison holds again once another client has deleted them, as the
+ * A write that only creates keys is not safe to send again: its comparison holds again once another client has deleted them, as the
  * consumer of a queue does. Such a write is sent again only if a key's history shows that no attempt has taken effect.
  */
 
+import { errorMessage } from '../../../../base/error-message.ts'
+import { type Caller, Conflict, confirmWrite } from '../../../../operations/edits/outcome.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
-import { Code } from '../../../../rules/errors.ts'
 import { type HistoryResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
 import { int64ToNumber } from './etcd.ts'
-import { call, RequestFailure } from './requests.ts'
+import { call } from './requests.ts'
 
-/** The pauses between attempts. Together they outlast an election or the restart of a member. */
-const pausesMs = [250, 500, 1000, 2000, 4000, 4000, 4000]
-/** Each attempt at a silent member takes a whole timeout, so the attempts also stop after this time. */
-const retryMsMax = 20_000
-
-/** True if a write that failed with this error may have taken effect, or may still do so. */
-export function isOutcomeUnknown(error: unknown): boolean {
-  return error instanceof RequestFailure && (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded)
-}
-
-/** The write may or may not have taken effect. */
-export class UnknownOutcome extends Error {
-  constructor(reason: string, options?: ErrorOptions) {
-    super(`The write was not confirmed, and may have taken effect. ${reason}`, options)
-  }
-}
+export { isOutcomeUnknown, UnknownOutcome } from '../../../../operations/edits/outcome.ts'
 
 export interface GuardedWrite {
   /** Sends the write. Resolves to false if its comparison fails. */
@@ -60,34 +43,18 @@ export interface WriteContext {
   readonly onWait: (reason: string) => void
 }
 
+export function createCaller(context: WriteContext): Caller {
+  return { ...context, name: 'the console', describeError: (error) => describeError(errorMessage(error)) }
+}
+
 /**
  * Resolves to true if the write is in effect, and to false if it had no effect because its keys had changed.
  * @throws UnknownOutcome if neither could be established. After any other error, the write had no effect.
  */
-export async function writeOnce(
-  { send, isInEffect, creates }: GuardedWrite,
-  { signal, onWait }: WriteContext,
-): Promise<boolean> {
-  let retryUntilMs: number | undefined
-  for (let attempt = 0; ; attempt++) {
-    try {
-      const maySend = attempt === 0 || creates === undefined || (await isUntouched(creates))
-      // Even the first attempt can fail because of the user's own write, if an earlier call left its outcome unknown.
-      if ((maySend && (await send())) || (await isInEffect())) return true
-    } catch (cause) {
-      if (attempt === 0 && !isOutcomeUnknown(cause)) throw cause
-      const reason = describeError((cause as Error).message)
-      retryUntilMs ??= Date.now() + retryMsMax
-      const pauseMs = isOutcomeUnknown(cause) && Date.now() < retryUntilMs ? pausesMs[attempt] : undefined
-      if (pauseMs !== undefined) {
-        onWait(`The write is not confirmed yet, so the console is finding out its outcome. ${reason}`)
-        await new Promise((resolve) => setTimeout(resolve, pauseMs))
-      }
-      if (pauseMs === undefined || signal.aborted)
-        throw new UnknownOutcome(`The last attempt failed: ${reason}`, { cause })
-      continue
-    }
-    if (attempt === 0) return false
-    throw new UnknownOutcome('Another client has also changed these keys.')
+export async function writeOnce({ send, isInEffect, creates }: GuardedWrite, context: WriteContext): Promise<boolean> {
+  const sendIfSafe = async (isRetry: boolean): Promise<true | Conflict> => {
+    const maySend = !isRetry || creates === undefined || (await isUntouched(creates))
+    return (maySend && (await send())) || new Conflict()
   }
+  return (await confirmWrite(sendIfSafe, async () => (await isInEffect()) || undefined, createCaller(context))) === true
 }

@@ -1,5 +1,5 @@
 /** Lists the prefix quotas that the user may read. */
-import type { SizeQuota } from '../../../../rules/edit-order.ts'
+import type { SizeQuota } from '../../../../operations/edits/model.ts'
 import type { Base64, Int64 } from '../../messages.ts'
 import { decodeBase64, etcd, int64ToNumber } from './etcd.ts'
 

@@ -12,6 +12,8 @@ export interface PreviewView {
   readonly action: string | undefined
   /** For destructive actions: the name that the user must type to confirm. */
   readonly confirm?: string | undefined
+  /** If set, the typed name stays for a new preview with the same subject. */
+  readonly subject?: string
   /** Shown above the button, where it is always in view. */
   readonly status?: ComponentChildren
   /** Must throw instead of acting if the preview no longer holds. */
@@ -27,6 +29,8 @@ interface PreviewDialogProps<T> {
   readonly inputs?: unknown
   /** The first preview, if the caller has already loaded it. */
   readonly initial?: T | undefined
+  /** Shown while a preview loads. */
+  readonly progress?: ComponentChildren
   readonly children: (preview: T) => PreviewView
 }
 
@@ -42,7 +46,7 @@ interface Loading<T> {
  * The preview does not change while the user reads it. If the work fails, the dialog keeps the error and the user's
  * input, and loads a new preview, which the user must confirm again. An outdated preview is never submitted.
  */
-export function PreviewDialog<T>({ title, wide, load, inputs, initial, children }: PreviewDialogProps<T>) {
+export function PreviewDialog<T>({ title, wide, load, inputs, initial, progress, children }: PreviewDialogProps<T>) {
   const [attempt, setAttempt] = useState(0)
   const request = JSON.stringify([attempt, inputs])
   const [state, setState] = useState<Loading<T>>(initial === undefined ? {} : { request, preview: initial })
@@ -89,8 +93,8 @@ export function PreviewDialog<T>({ title, wide, load, inputs, initial, children 
       title={view?.title ?? title}
       action={isLoading || failure ? undefined : view?.action}
       confirm={view?.confirm}
-      subject={state.request}
-      status={isLoading ? <p class="loading">Loading…</p> : (failure ?? view?.status)}
+      subject={view?.subject ?? state.request}
+      status={isLoading ? progress || <p class="loading">Loading…</p> : (failure ?? view?.status)}
       recheck="inWork"
       work={work}
     >

@@ -16,26 +16,25 @@ import { createHash, randomBytes } from 'node:crypto'
 import { access, constants, statfs } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
-import { crc32c } from '../../../base/crc32c.ts'
-import { errorMessage } from '../../../base/error-message.ts'
-import { RangeResponse } from '../../../generated/etcdserverpb/kv.ts'
-import { ExplorerService } from '../../../generated/keelson/explorer.ts'
-import { haveForked } from '../../../operations/lineage/forks.ts'
-import type { Writer } from '../../../operations/lineage/records.ts'
-import { ExitCode, Failure } from '../../../platform/command-line/failure.ts'
-import { showProgress } from '../../../platform/command-line/progress.ts'
-import { errorCode } from '../../../platform/io/files.ts'
-import { isInImage } from '../../../platform/io/in-image.ts'
-import { realFiles } from '../../../platform/io/real-files.ts'
-import { callExplorer } from '../shared/explorer.ts'
-import type { Session } from '../shared/session.ts'
-import { readConnectedCluster } from './connected-cluster.ts'
-import type { KeyPages } from './plan.ts'
+import { crc32c } from '../../base/crc32c.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { RangeResponse } from '../../generated/etcdserverpb/kv.ts'
+import { ExitCode, Failure } from '../../platform/command-line/failure.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
+import { errorCode } from '../../platform/io/files.ts'
+import { isInImage } from '../../platform/io/in-image.ts'
+import { realFiles } from '../../platform/io/real-files.ts'
+import { haveForked } from '../lineage/forks.ts'
+import type { Writer } from '../lineage/records.ts'
+import type { Cluster, Revert } from './model.ts'
+import type { KeyPages } from './plan-from-keys.ts'
 
-export interface RevertTarget {
-  readonly key: string
-  readonly prefix: boolean
-  readonly revision: number
+export interface CopyContext {
+  readonly cluster: Cluster
+  readonly environment: NodeJS.ProcessEnv
+  /** Identifies the cluster's history, and how far it has come. */
+  readPosition(): Promise<Writer>
+  notify(text: string): void
 }
 
 const frameHeaderBytes = 8
@@ -47,13 +46,13 @@ const fileSystems = { tmpfs: 0x0102_1994, ramfs: 0x8584_58f6, overlay: 0x794c_76
 /** The copies of one revert. */
 export class RevertCopies {
   readonly directory: string
-  readonly #session: Session
-  readonly #target: RevertTarget
+  readonly #context: CopyContext
+  readonly #target: Revert
 
-  constructor(session: Session, target: RevertTarget) {
-    this.#session = session
+  constructor(context: CopyContext, target: Revert) {
+    this.#context = context
     this.#target = target
-    this.directory = findDirectory(session.environment)
+    this.directory = findDirectory(context.environment)
   }
 
   /** Returns the path of the copy that an earlier run has left. */
@@ -65,7 +64,7 @@ export class RevertCopies {
     for (const name of names.filter((each) => each.startsWith(stem))) {
       const path = join(this.directory, name)
       if (!haveForked(await readPosition(path), position)) return path
-      this.#session.printStderr(`Warning: ${path} is not used, because the cluster's data has been rolled back since.`)
+      this.#context.notify(`Warning: ${path} is not used, because the cluster's data has been rolled back since.`)
     }
     return undefined
   }
@@ -114,12 +113,11 @@ export class RevertCopies {
 
   /** Returns the start of a copy's name, and how far the cluster's log has come. */
   async #identify(): Promise<{ stem: string; position: Writer }> {
-    const session = this.#session
     const { key, prefix, revision } = this.#target
-    const position = await readConnectedCluster(session)
+    const position = await this.#context.readPosition()
     // Unlike the preview of the revert, that of an empty import works after a compaction.
-    const edit = { case: 'import', value: {} } as const
-    const { isNamespaced, namespaceHash } = await callExplorer(session, ExplorerService.methods.preview, { edit })
+    const edit = { case: 'import', value: { entries: [] } } as const
+    const { isNamespaced, namespaceHash } = await this.#context.cluster.preview({ edit })
     const namespace = isNamespaced ? namespaceHash : ''
     const scope = JSON.stringify([position.clusterId, position.origin?.id, namespace, key, prefix])
     return { stem: `revert-${revision}-${createHash('sha256').update(scope).digest('hex').slice(0, 32)}-`, position }

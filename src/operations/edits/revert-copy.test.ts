@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { isAbsolute } from 'node:path'
 import { test } from 'node:test'
-import { findDirectory } from './copy.ts'
+import { findDirectory } from './revert-copy.ts'
 
 test("the directory of a revert's copy never depends on the working directory", () => {
   assert.equal(findDirectory({ XDG_STATE_HOME: '/state', HOME: '/home/ann' }), '/state/keelson')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { putOf, rangeOf, TestStore } from '../../../../test/support/fixtures/store.ts'
-import { ChangeAction } from '../../../generated/keelson/explorer.ts'
+import { putOf, rangeOf, TestStore } from '../../../test/support/fixtures/store.ts'
+import { ChangeAction } from '../../generated/keelson/explorer.ts'
 import { EditPlan } from './plan.ts'
 
 for (const [written, succeeded] of [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { describeRevertHazard, type EndangeredRevert } from './revert-hazard.ts'
+import { describeRevertHazard, type EndangeredRevert } from './hazard.ts'
 
 const plain = {
   key: '/app/',

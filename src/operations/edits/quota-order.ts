@@ -1,25 +1,8 @@
 /** Orders the transactions of a large edit, so that a size quota does not block a result that fits. */
-import { errorMessage } from '../base/error-message.ts'
-import { errorTable } from './errors.ts'
+import { Action, type Change, failedWith, type SizeQuota } from './model.ts'
 
-export interface SizeChange {
-  readonly key: string
-  /** The name of a `ChangeAction`. */
-  readonly action: string | undefined
-  readonly beforeBytes: number
-  readonly afterBytes: number
-}
-
-export interface SizeQuota {
-  readonly prefix: string
-  /** A limit of 0 means no limit. */
-  readonly limits?: { readonly keys: number; readonly bytes: number } | undefined
-  readonly usedKeys: number
-  readonly usedBytes: number
-}
-
-export interface BatchWriter<B> {
-  changesOf(batch: B): readonly SizeChange[]
+interface BatchWriter<B> {
+  changesOf(batch: B): readonly Change[]
   listQuotas(): Promise<readonly SizeQuota[]>
   write(batch: B): Promise<unknown>
 }
@@ -35,7 +18,7 @@ export async function writeWithinQuotas<B>(batches: readonly B[], writer: BatchW
     try {
       await writer.write(batch)
     } catch (error) {
-      if (!isQuotaExceeded(error)) throw error
+      if (!failedWith(error, 'QuotaExceeded')) throw error
       const quotas = await writer.listQuotas()
       const fit = (pending: readonly B[]): boolean => {
         const changes = pending.flatMap((each) => writer.changesOf(each))
@@ -50,19 +33,13 @@ export async function writeWithinQuotas<B>(batches: readonly B[], writer: BatchW
   for (const batch of postponed.reverse()) await writer.write(batch)
 }
 
-/** True if a size quota has rejected a write. The console has only the error's text. */
-export function isQuotaExceeded(error: unknown): boolean {
-  return errorMessage(error).startsWith(errorTable.QuotaExceeded.text)
-}
-
-function hasRoom({ prefix, limits, usedKeys, usedBytes }: SizeQuota, allChanges: readonly SizeChange[]): boolean {
+function hasRoom({ prefix, limits, usedKeys, usedBytes }: SizeQuota, allChanges: readonly Change[]): boolean {
   const changes = allChanges.filter(({ key }) => key.startsWith(prefix))
   if (changes.length === 0) return true
   let keys = usedKeys
   let bytes = usedBytes
   for (const { key, action, beforeBytes, afterBytes } of changes) {
-    if (action === 'SKIP') continue
-    const addedKeys = Number(action === 'CREATE') - Number(action === 'DELETE')
+    const addedKeys = Number(action === Action.Create) - Number(action === Action.Delete)
     keys += addedKeys
     bytes += addedKeys * key.length + afterBytes - beforeBytes
   }

@@ -1,26 +1,19 @@
-/** Compares the old keys of a revert with the current ones. It uses only etcd's API, and holds only the keys that differ. */
+/** Plans a revert in a client, from old keys that a file or a backup provides. It uses only etcd's API, and holds only the keys that differ. */
 
-import { assert } from '../../../base/assert.ts'
-import { openEnd, prefixEnd } from '../../../base/bytes.ts'
-import { codeOf } from '../../../client/errors.ts'
-import type { Client } from '../../../client/index.ts'
-import { type Compare, KvService, type RangeResponse, type RequestOp } from '../../../generated/etcdserverpb/kv.ts'
-import { ChangeAction, EditResponse, type KeyChange } from '../../../generated/keelson/explorer.ts'
-import { showProgress } from '../../../platform/command-line/progress.ts'
-import { Code, hasReason } from '../../../rules/errors.ts'
-import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import type { Session } from '../shared/session.ts'
-import type { RevertFlags } from './preview.ts'
+import { openEnd, prefixEnd } from '../../base/bytes.ts'
+import { codeOf } from '../../client/errors.ts'
+import type { Client } from '../../client/index.ts'
+import { KvService, type RangeResponse } from '../../generated/etcdserverpb/kv.ts'
+import { LeaseService } from '../../generated/etcdserverpb/lease.ts'
+import { EditResponse } from '../../generated/keelson/explorer.ts'
+import { showProgress } from '../../platform/command-line/progress.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
+import type { KeyValue } from '../../state/mvcc/types/key-value.ts'
+import type { Revert } from './model.ts'
+import { EditPlan, type KeyWrite } from './plan.ts'
 
 /** Keys in ascending order. No page is empty. */
 export type KeyPages = AsyncGenerator<readonly KeyValue[]>
-
-/** The change of one key, with its part of a transaction. */
-export interface KeyWrite {
-  readonly change: KeyChange
-  readonly compare: Compare
-  readonly op: RequestOp
-}
 
 export interface RevertPlan {
   /** It has the digest of a member's preview of the same changes. */
@@ -45,51 +38,40 @@ const concurrentLeaseReads = 64
 /** The memory of a planned change besides its key and value. */
 const changeOverheadBytes = 1024
 
-export function selectRange(prefix: string, isExact: boolean): KeyRange {
-  return { key: prefix || openEnd, rangeEnd: isExact ? '' : prefixEnd(prefix) }
+export function selectRange({ key, prefix }: Revert): KeyRange {
+  return { key: key || openEnd, rangeEnd: prefix ? prefixEnd(key) : '' }
 }
 
 /** @param checkMemory called with the approximate memory that the plan has taken so far, and may throw */
-export async function planRevert(
-  session: Session,
-  prefix: string,
+export async function planFromKeys(
+  client: Client,
+  revert: Revert & { readonly onlyDeleted?: boolean },
   oldKeys: KeyPages,
-  flags: RevertFlags & { readonly 'only-deleted'?: boolean },
   checkMemory?: (bytes: number) => void,
 ): Promise<RevertPlan> {
-  const { EditPlan } = await import('../../../protocols/api/explorer/plan.ts')
-  const client = await session.client()
-  const range = selectRange(prefix, flags.exact)
+  const range = selectRange(revert)
   const { header } = await client.call(KvService.methods.range, { key: range.key, countOnly: true })
   using progress = showProgress({ label: 'comparing', unit: 'keys' })
   const plan = new EditPlan(Number.POSITIVE_INFINITY, { changesMax: Number.POSITIVE_INFINITY })
   const leases = new Map<bigint, boolean>()
   const rules = {
     leaseExists: (id: bigint) => leases.get(id) === true,
-    dropEndedLeases: flags['drop-ended-leases'],
-    includeLeased: flags['include-leased'],
+    dropEndedLeases: revert.dropEndedLeases ?? false,
+    includeLeased: revert.includeLeased ?? false,
   }
   for await (const page of pairByKey(oldKeys, readCurrentKeys(client, range))) {
-    const pairs = flags['only-deleted'] ? page.filter(({ now }) => now === undefined) : page
+    const pairs = revert.onlyDeleted ? page.filter(({ now }) => now === undefined) : page
     await readLeases(client, pairs, leases)
     for (const { key, now, old } of pairs) {
+      const isLaterWrite = (now?.modRevision ?? 0) > revert.revision + 1
       // The value is copied, because it would keep its whole page in memory.
-      plan.restore(key, now, old && { value: Buffer.from(old.value), lease: old.lease }, rules)
+      plan.restore(key, now, old && { value: Buffer.from(old.value), lease: old.lease }, rules, { isLaterWrite })
     }
     checkMemory?.(plan.bytes + changeOverheadBytes * plan.changes.length)
     progress.add(page.length)
   }
-  const { changes, unchanged, digest, txn } = plan
-  const preview = EditResponse.create({ header, changes, unchanged, digest })
-  const writes = preview.changes
-    .filter(({ action }) => action !== ChangeAction.SKIP)
-    .map((change, i) => {
-      const compare = txn.compare[i]
-      const op = txn.success[i]
-      assert(compare?.key === change.key && op !== undefined, 'each change has its part of the transaction', i)
-      return { change, compare, op }
-    })
-  return { preview, writes }
+  const { changes, unchanged, digest, writes } = plan
+  return { preview: { ...EditResponse.create({ header, unchanged, digest }), changes }, writes }
 }
 
 /** Records in `leases` whether the leases of the old keys still exist. */
@@ -100,9 +82,9 @@ async function readLeases(client: Client, pairs: readonly KeyPair[], leases: Map
     if (old.lease === now?.lease) leases.set(old.lease, true)
     else unknown.add(old.lease)
   }
-  if (unknown.size === 0) return
-  const { readGrantedTtl } = await import('../../../operations/archive/source.ts')
-  const read = async (id: bigint): Promise<unknown> => leases.set(id, (await readGrantedTtl(client, id)) !== undefined)
+  const read = async (id: bigint): Promise<void> => {
+    leases.set(id, (await client.call(LeaseService.methods.leaseTimeToLive, { id })).grantedTtl > 0)
+  }
   for (const ids = [...unknown]; ids.length > 0;) await Promise.all(ids.splice(0, concurrentLeaseReads).map(read))
 }
 

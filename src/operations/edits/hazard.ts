@@ -1,8 +1,9 @@
 /**
  * The refusal of a revert that has no lasting copy of the old values, and whose writes could compact the revision that it reads.
- * `keelsonctl` and the console share it.
  */
-import { quoteShellWord } from '../base/shell-word.ts'
+import { quoteShellWord } from '../../base/shell-word.ts'
+import { toUint8Array } from '../key-files/bytes.ts'
+import type { Batch } from './batches.ts'
 
 /** A larger value may exceed the size of a request that `keelsonctl` sends by default. */
 const plainBytesMax = 1.5 * 2 ** 20
@@ -20,6 +21,33 @@ export interface EndangeredRevert {
   readonly currentRevision: number
   /** True behind a proxy with `--namespace`, where the same key names other data in a snapshot. */
   readonly isNamespaced?: boolean
+}
+
+/** Returns the refusal if the preview of the last batch has a hazard. */
+export async function findHazard(
+  batches: Iterable<Batch> | AsyncIterable<Batch>,
+  connectionFlags: readonly string[] = [],
+): Promise<string | undefined> {
+  let last: Batch | undefined
+  let largestBytes = 0
+  for await (last of batches) {
+    for (const { key, afterBytes } of last.changes) largestBytes = Math.max(largestBytes, key.length + afterBytes)
+  }
+  if (last?.edit.case !== 'revert' || last.preview.hazard === '') return undefined
+  const { key, prefix, revision, dropEndedLeases = false, includeLeased = false, undo } = last.edit.value
+  const revert = {
+    key: new TextDecoder().decode(toUint8Array(key)),
+    isPrefix: prefix,
+    revision,
+    dropsEndedLeases: dropEndedLeases,
+    includesLeased: includeLeased,
+    largestBytes,
+    currentRevision: last.planRevision,
+    isNamespaced: last.preview.isNamespaced ?? false,
+  }
+  const scope =
+    '\nThat also reverts the later changes. Check it with --dry-run, or add --only-deleted to undo a delete.'
+  return describeRevertHazard(revert, last.preview.hazard, connectionFlags) + (undo ? scope : '')
 }
 
 /**

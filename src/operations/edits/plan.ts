@@ -3,23 +3,34 @@
  * every key it changes, so it never overwrites anything that the preview did not show.
  */
 import { createHash } from 'node:crypto'
-import { keyToBytes } from '../../../base/bytes.ts'
-import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../../generated/etcdserverpb/kv.ts'
-import { ChangeAction, type KeyChangeInit } from '../../../generated/keelson/explorer.ts'
-import { Code } from '../../../rules/errors.ts'
-import { isLockKey } from '../../../rules/lock-key.ts'
-import { excerpt } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { emptyValue, type KeyValue } from '../../../state/mvcc/types/key-value.ts'
-import { type Failure, failure } from '../calls/service.ts'
+import { keyToBytes } from '../../base/bytes.ts'
+import { Compare, CompareTarget, RequestOp, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
+import { ChangeAction, KeyChange, type KeyChangeInit } from '../../generated/keelson/explorer.ts'
+import { Code } from '../../rules/errors.ts'
+import { isLockKey } from '../../rules/lock-key.ts'
+import { excerpt } from '../../state/mvcc/explore/keyspace-reader.ts'
+import { emptyValue, type KeyValue } from '../../state/mvcc/types/key-value.ts'
 
-export type Content = Pick<KeyValue, 'value' | 'lease'>
+type Content = Pick<KeyValue, 'value' | 'lease'>
 
-export interface LeaseRules {
+interface RestoreRules {
   readonly leaseExists: (id: bigint) => boolean
   /** If true, a key whose lease no longer exists is restored without a lease. Otherwise the key is skipped. */
   readonly dropEndedLeases: boolean
   /** If true, keys that `isHeld` are changed too, and released locks are recreated. */
   readonly includeLeased: boolean
+  /** If true, a key that `isLaterWrite` is skipped. */
+  readonly keepLaterWrites?: boolean
+}
+
+/** What the history says about the current state of a key that is restored. */
+type KeyPast = Pick<KeyChangeInit, 'isLaterWrite' | 'isMoved'>
+
+/** The change of one key, with its part of a transaction. */
+export interface KeyWrite {
+  readonly change: KeyChange
+  readonly compare: Compare
+  readonly op: RequestOp
 }
 
 /**
@@ -27,7 +38,7 @@ export interface LeaseRules {
  * lease is live, because the end of a lease deletes its keys. A key that had no lease at the old revision has gained it by the
  * change that is being reverted, and would expire unless it is restored.
  */
-export function isHeld(now: Pick<Content, 'lease'> | undefined, old: Pick<Content, 'lease'> | undefined): boolean {
+function isHeld(now: Pick<Content, 'lease'> | undefined, old: Pick<Content, 'lease'> | undefined): boolean {
   return now !== undefined && now.lease !== 0n && old?.lease !== 0n
 }
 
@@ -38,22 +49,16 @@ const envelopeBytes = 256
 /** The number of unchanged bytes that a preview shows before the first difference. */
 const contextBytes = 24
 
-/** Why a key is skipped. If neither field is set, its old lease no longer exists. */
-type SkipReason = Pick<KeyChangeInit, 'hasLiveLease' | 'isReleasedLock'>
-
-/** A change with its part of the transaction. A skipped key has no such part. */
-interface Step {
-  readonly change: KeyChangeInit & { readonly key: string }
-  readonly write?: { readonly compare: Compare; readonly op: RequestOp; readonly encoded: Uint8Array }
-}
+/** Why a key is skipped. If no field is set, its old lease no longer exists. */
+type SkipReason = Pick<KeyChangeInit, 'hasLiveLease' | 'isReleasedLock' | 'isLaterWrite'>
 
 export class EditPlan {
-  readonly changes: KeyChangeInit[] = []
+  readonly changes: KeyChange[] = []
+  /** The changes that are not skipped. */
+  readonly writes: KeyWrite[] = []
   unchanged = 0
   /** In a batched plan, the first key that did not fit. The caller must stop planning once this is not empty. */
   next = ''
-  readonly #compare: Compare[] = []
-  readonly #success: RequestOp[] = []
   readonly #hash = createHash('sha256')
   readonly #bytesMax: number
   readonly #changesMax: number
@@ -80,25 +85,34 @@ export class EditPlan {
   }
 
   /**
-   * Like `writeIfChanged`, under the rules for leases.
+   * Like `writeIfChanged`, under the rules for later writes and leases.
    *
    * The deleted key of a lock or an election is not recreated. Its former owner does not know of the new key and would never delete
    * it, so every other client would wait for as long as that owner renews its lease, and forever if the key has no lease.
    */
-  restore(key: string, now: KeyValue | undefined, old: Content | undefined, rules: LeaseRules): void {
+  restore(
+    key: string,
+    now: KeyValue | undefined,
+    old: Content | undefined,
+    rules: RestoreRules,
+    past: KeyPast = {},
+  ): void {
     const hasEndedLease = old !== undefined && old.lease !== 0n && !rules.leaseExists(old.lease)
     const isReleasedLock = now === undefined && old !== undefined && isLockKey(key, old.lease)
-    if (isSame(now, old)) this.unchanged++
+    const wanted = hasEndedLease && rules.dropEndedLeases ? { value: old.value, lease: 0n } : old
+    if (isSame(now, wanted)) this.unchanged++
+    else if (rules.keepLaterWrites && past.isLaterWrite) this.#skip(key, now, old, { isLaterWrite: true })
     else if (!rules.includeLeased && isHeld(now, old)) this.#skip(key, now, old, { hasLiveLease: true })
     else if (hasEndedLease && !rules.dropEndedLeases) this.#skip(key, now, old, {})
     else if (!rules.includeLeased && isReleasedLock)
       this.#skip(key, now, old, { isReleasedLock, hasLiveLease: !hasEndedLease })
-    else this.writeIfChanged(key, now, hasEndedLease ? { value: old.value, lease: 0n } : old)
+    else this.#add(key, [createWrite(key, now, wanted, now && past)])
   }
 
   /** Plans a copy of `source` to `targetKey`. A batch ends at the source's key. */
-  copy(source: KeyValue, targetKey: string, target: KeyValue | undefined): void {
+  copy(source: KeyValue, targetKey: string, target: KeyValue | undefined, hasEndedLease: boolean): void {
     if (isSame(target, source)) this.unchanged++
+    else if (hasEndedLease) this.#add(source.key, [createSkip(targetKey, target, source, {})])
     else this.#add(source.key, [createWrite(targetKey, target, source)])
   }
 
@@ -112,7 +126,7 @@ export class EditPlan {
 
   /** Reports a key that differs but is left unchanged. */
   #skip(key: string, now: KeyValue | undefined, wanted: Content | undefined, reason: SkipReason): void {
-    this.#add(key, [{ change: { key, action: ChangeAction.SKIP, ...reason, ...beforeAndAfter(now, wanted) } }])
+    this.#add(key, [createSkip(key, now, wanted, reason)])
   }
 
   /** Identical transactions have the same digest on every member. */
@@ -126,22 +140,20 @@ export class EditPlan {
   }
 
   get txn(): TxnRequest {
-    return { compare: this.#compare, success: this.#success, failure: [] }
+    return toTxn(this.writes)
   }
 
   /** Adds all of the steps for `key`, or leaves all of them to the next batch. */
-  #add(key: string, steps: readonly Step[]): void {
-    const bytes = steps.reduce((sum, { write }) => sum + (write?.encoded ?? key).length, 0)
+  #add(key: string, steps: readonly (KeyWrite | KeyChange)[]): void {
+    const writes = steps.filter((step) => 'op' in step)
+    const encoded = writes.map((write) => TxnRequest.encode(toTxn([write])))
+    const bytes = encoded.reduce((sum, { length }) => sum + length, writes.length === 0 ? key.length : 0)
     const isTooLarge = this.#bytes + bytes > this.#bytesMax
     if (!isTooLarge && this.changes.length + steps.length <= this.#changesMax) {
       this.#bytes += bytes
-      for (const { change, write } of steps) {
-        this.changes.push(change)
-        if (write === undefined) continue
-        this.#hash.update(write.encoded)
-        this.#compare.push(write.compare)
-        this.#success.push(write.op)
-      }
+      this.changes.push(...steps.map((step) => ('op' in step ? step.change : step)))
+      this.writes.push(...writes)
+      for (const part of encoded) this.#hash.update(part)
       return
     }
     const sizeLimit = `${this.#bytesMax} bytes (--max-request-bytes)`
@@ -160,11 +172,25 @@ export class EditPlan {
   }
 }
 
-export function invalid(text: string): Failure {
-  return failure(Code.InvalidArgument, `keelson: ${text}`)
+/** The status of a call whose edit cannot be planned. */
+export function invalid(text: string): { readonly code: Code; readonly message: string } {
+  return { code: Code.InvalidArgument, message: `keelson: ${text}` }
 }
 
-function createWrite(key: string, now: KeyValue | undefined, wanted: Content | undefined): Step {
+export function toTxn(writes: readonly KeyWrite[]): TxnRequest {
+  return { compare: writes.map(({ compare }) => compare), success: writes.map(({ op }) => op), failure: [] }
+}
+
+function createSkip(
+  key: string,
+  now: KeyValue | undefined,
+  wanted: Content | undefined,
+  reason: SkipReason,
+): KeyChange {
+  return KeyChange.create({ key, action: ChangeAction.SKIP, ...reason, ...beforeAndAfter(now, wanted) })
+}
+
+function createWrite(key: string, now: KeyValue | undefined, wanted: Content | undefined, past?: KeyPast): KeyWrite {
   const compare = Compare.create({
     key,
     target: CompareTarget.MOD,
@@ -178,10 +204,7 @@ function createWrite(key: string, now: KeyValue | undefined, wanted: Content | u
   })
   const put = now === undefined ? ChangeAction.CREATE : ChangeAction.UPDATE
   const action = wanted === undefined ? ChangeAction.DELETE : put
-  return {
-    change: { key, action, ...beforeAndAfter(now, wanted) },
-    write: { compare, op, encoded: TxnRequest.encode({ compare: [compare], success: [op] }) },
-  }
+  return { change: KeyChange.create({ key, action, ...past, ...beforeAndAfter(now, wanted) }), compare, op }
 }
 
 function isSame(a: Content | undefined, b: Content | undefined): boolean {
@@ -209,5 +232,7 @@ function beforeAndAfter(now: Content | undefined, wanted: Content | undefined): 
     beforeBytes: before.length,
     afterBytes: after.length,
     offset,
+    beforeLease: now?.lease,
+    afterLease: wanted?.lease,
   }
 }

@@ -1,8 +1,8 @@
 /** Measures what the transactions of a revert add to the store. */
-import { ChangeAction, EditGrowth, type Revert } from '../../../generated/keelson/explorer.ts'
-import { type KeyspaceReader, newestRecord, notFound, sliceKeys } from '../../../state/mvcc/explore/keyspace-reader.ts'
-import { measureNextRecord } from '../../../state/mvcc/read/history-survey.ts'
-import { txnPutCost } from '../../../state/mvcc/types/backend-cost.ts'
+import { ChangeAction, EditGrowth, type Revert } from '../../generated/keelson/explorer.ts'
+import { type KeyspaceReader, newestRecord, notFound, sliceKeys } from '../../state/mvcc/explore/keyspace-reader.ts'
+import { measureNextRecord } from '../../state/mvcc/read/history-survey.ts'
+import { txnPutCost } from '../../state/mvcc/types/backend-cost.ts'
 import type { EditPlan } from './plan.ts'
 
 /** A tombstone's row besides its key. */
@@ -15,7 +15,7 @@ export async function measureGrowth(reader: KeyspaceReader, revert: Revert, plan
   const { index } = reader
   const sum = { ...(revert.earlierGrowth ?? EditGrowth.create()) }
   sum.costBytesMax = Math.max(sum.costBytesMax, txnPutCost(plan.txn))
-  for (const [i, { key = '', action }] of plan.changes.entries()) {
+  for (const [i, { key, action }] of plan.changes.entries()) {
     if (i % sliceKeys === 0) await reader.pause()
     if (action === ChangeAction.SKIP) continue
     const slot = index.find(key)
