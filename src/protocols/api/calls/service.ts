@@ -106,6 +106,8 @@ export interface ResponseStream<Response> extends CallContext {
   readonly ended: boolean
   /** Returns false under backpressure. The message is still sent, but wait for `onDrain` before writing more. */
   write(response: Response): boolean
+  /** The bytes that were written and wait for the client. Absent if the host does not count them. */
+  readonly waitingBytes?: number
   /**
    * Like `write`, for a message that is already encoded in parts. Absent if the host supports only `write`.
    * @param source the message before it was encoded, for the client's statistics

@@ -5,7 +5,7 @@ import { FakeStream, FakeTimers, fakeMemberPort } from '../../../../test/support
 import { WatchRequest, type WatchResponseInit } from '../../../generated/etcdserverpb/watch.ts'
 import { RequestError } from '../../../rules/errors.ts'
 import type { WatchMessage, WatchSink } from '../../../state/mvcc/watch/watch-stream.ts'
-import { watchHandlers } from './watch.ts'
+import { burstBytesMax, watchHandlers } from './watch.ts'
 
 const blank: WatchMessage = {
   watchId: 0,
@@ -47,7 +47,7 @@ function open() {
     stream,
     timers,
     send,
-    deliver: (message: Partial<WatchMessage>) => sink.send({ ...blank, ...message }),
+    deliver: (message: Partial<WatchMessage>, isLive = false) => sink.send({ ...blank, ...message }, isLive),
   }
 }
 
@@ -130,6 +130,24 @@ test('a full stream signals the hub and stops reading until it drains', () => {
   assert.equal(stream.paused, false)
   assert.deepEqual(asked, ['drained'])
 })
+
+const burstCases = [
+  { name: 'takes more large live events', hasRoom: true },
+  { name: 'takes no more than a burst', waitingBytes: burstBytesMax },
+  { name: 'takes no more past events', isLive: false },
+  { name: 'takes no more small events', valueBytes: 100 },
+  { name: 'takes no more events unless memory is plentiful', poolBytes: 2 * burstBytesMax },
+]
+for (const { name, hasRoom = false, waitingBytes = 1e6, isLive = true, valueBytes = 30_000, poolBytes } of burstCases) {
+  test(`a stream above its high-water mark ${name}`, () => {
+    const { backend, stream, deliver } = open()
+    Object.assign(stream, { roomFor: 0, waitingBytes })
+    if (poolBytes !== undefined) backend.resources.memory.limitBytes = poolBytes
+    const kv = { key: 'a', createRevision: 2, modRevision: 2, version: 1, value: Buffer.alloc(valueBytes), lease: 0n }
+    assert.equal(deliver({ events: [{ type: 'put', kv, prevKv: undefined, sent: undefined }] }, isLive), hasRoom)
+    assert.equal(stream.paused, !hasRoom)
+  })
+}
 
 test('progress notifications are timed per stream from its opening, with at most 10 % jitter', () => {
   const { asked, stream, timers, send } = open()
