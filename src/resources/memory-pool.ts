@@ -97,6 +97,8 @@ export class MemoryPool {
   #limitBytes: number
   #waiting = 0
   #isWakeScheduled = false
+  #alertBytes = Number.POSITIVE_INFINITY
+  #onAlert: (() => void) | undefined = undefined
 
   /** @param soon runs a callback in the next event loop iteration */
   constructor(limitBytes: number, soon: (next: () => void) => void) {
@@ -130,6 +132,15 @@ export class MemoryPool {
   /** True if memory that could not wait has taken the pool well beyond its limit. */
   get isOverdrawn(): boolean {
     return this.usedBytes > overdrawnFraction * this.#limitBytes
+  }
+
+  /**
+   * Calls `listener` once, when the used memory grows beyond `bytes`. It replaces the previous listener, and runs in a
+   * microtask, which precedes the code that awaits the reservation.
+   */
+  onceAbove(bytes: number, listener: (() => void) | undefined): void {
+    this.#alertBytes = bytes
+    this.#onAlert = listener
   }
 
   usedFor(use: MemoryUse): number {
@@ -271,6 +282,7 @@ export class MemoryPool {
       ofUse.bytes += change
       this.#total.bytes += change
       if (change < 0) this.#scheduleWake()
+      if (this.#total.bytes > this.#alertBytes) this.#alert()
     }
     const release = (): void => {
       if (!isOpen) return
@@ -282,6 +294,11 @@ export class MemoryPool {
       this.#scheduleWake()
     }
     return { resize, release }
+  }
+
+  #alert(): void {
+    this.#alertBytes = Number.POSITIVE_INFINITY
+    queueMicrotask(() => this.#onAlert?.())
   }
 
   #fits(client: Client, bytes: number, exemptLane: Lane | undefined): boolean {

@@ -30,11 +30,12 @@ export class MemoryCgroup implements AsyncDisposable {
     } catch (error) {
       return `cannot create a memory cgroup (${(error as Error).message})`
     }
-    writeFileSync(join(path, version1 === undefined ? 'memory.max' : 'memory.limit_in_bytes'), String(limitBytes))
+    const cgroup = new MemoryCgroup(path, version1 !== undefined)
+    cgroup.setLimit(limitBytes)
     // With swap, a process could exceed the limit without being killed.
     const swapFile = join(path, version1 === undefined ? 'memory.swap.max' : 'memory.swappiness')
     if (existsSync(swapFile)) writeFileSync(swapFile, '0')
-    return new MemoryCgroup(path, version1 !== undefined)
+    return cgroup
   }
 
   /** Like `create`, for a caller that cannot skip its work. */
@@ -46,6 +47,11 @@ export class MemoryCgroup implements AsyncDisposable {
 
   get path(): string {
     return this.#path
+  }
+
+  /** Below the memory in use, version 1 throws, and version 2 kills a process. */
+  setLimit(bytes: number): void {
+    writeFileSync(join(this.#path, this.#isVersion1 ? 'memory.limit_in_bytes' : 'memory.max'), String(bytes))
   }
 
   /** The memory of the cgroup's processes that no file backs. */

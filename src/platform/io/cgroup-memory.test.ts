@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchCgroupMemoryLimit } from './cgroup-memory.ts'
+import { watchCgroupFreeMemory, watchCgroupMemoryLimit } from './cgroup-memory.ts'
 
 const v2Mount = '35 24 0:30 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate\n'
 const service = { '/proc/self/mountinfo': v2Mount, '/proc/self/cgroup': '0::/db.slice/keelson.service\n' }
@@ -55,6 +55,34 @@ const cases: Record<string, [Record<string, string>, number]> = {
 
 for (const [name, [files, bytes]] of Object.entries(cases)) {
   test(name, () => assert.equal(watchCgroupMemoryLimit((path) => files[path])(), bytes))
+}
+
+const freeCases: typeof cases = {
+  "the free memory is the least of all cgroups, including a slice's other services but not the page cache": [
+    {
+      ...service,
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.max': '700\n',
+      '/sys/fs/cgroup/db.slice/keelson.service/memory.stat': 'anon 100\n',
+      '/sys/fs/cgroup/db.slice/memory.max': '1000\n',
+      '/sys/fs/cgroup/db.slice/memory.stat': 'anon 800\nfile 190\nshmem 50\nanon_thp 7\n',
+    },
+    150,
+  ],
+  'version 1 counts the other processes below the ancestor that has the limit': [
+    {
+      '/proc/self/mountinfo': '40 35 0:33 / /memory rw - cgroup cgroup rw,memory\n',
+      '/proc/self/cgroup': '4:memory:/task/box\n',
+      '/memory/task/box/memory.stat': 'hierarchical_memory_limit 300\ntotal_rss 10\n',
+      '/memory/task/memory.stat': 'rss 0\nhierarchical_memory_limit 300\ntotal_rss 200\ntotal_shmem 30\n',
+      '/memory/memory.stat': 'hierarchical_memory_limit 9223372036854771712\ntotal_rss 5000\n',
+    },
+    70,
+  ],
+  'a cgroup without a limit does not bound the free memory': [service, Number.POSITIVE_INFINITY],
+}
+
+for (const [name, [files, bytes]] of Object.entries(freeCases)) {
+  test(name, () => assert.equal(watchCgroupFreeMemory((path) => files[path])(), bytes))
 }
 
 test('a changed limit is seen by the next read', () => {

@@ -448,7 +448,7 @@ const keelson = {
   memoryPoolBytes: gauge('keelson_memory_pool_bytes', 'Memory held for each use.', ['pool']),
   memoryPoolLimitBytes: gauge(
     'keelson_memory_pool_limit_bytes',
-    'Memory set aside for each use. Requests, uploads, responses and large reads share theirs and may borrow more, up to the limit of the transfers queue.',
+    'Memory set aside for each use. Requests, uploads, responses and large reads share theirs and may borrow more, up to the limit of the transfers queue. The value cache may borrow free memory.',
     ['pool'],
   ),
   memoryWaiting: gauge('keelson_memory_waiting_requests_count', 'Requests and streams that are waiting for memory.'),

@@ -13,6 +13,7 @@ import { keelsonVersion, serverVersion } from '../config/version.ts'
 import type { HostOptions } from '../member/host.ts'
 import { hasSharedCa, openTls, type Tls } from '../tls-policy/open-tls.ts'
 import { createAskClientPort } from './ask-client-port.ts'
+import { cacheBorrowing } from './cache-borrowing.ts'
 import { memoryLimits } from './heap-limit.ts'
 import { holdLastReading } from './last-reading.ts'
 import { loadAccessConfig } from './load-access-config.ts'
@@ -87,6 +88,7 @@ export function hostOptions(
       compactHashCheckMs: config.featureGates.CompactHashCheck ? config.compactHashCheckMs : 0,
       serverVersion,
       release: keelsonVersion,
+      cacheBorrowing: cacheBorrowing(config, logger),
       readMemoryLimits: holdLastReading('the memory limit', () => memoryLimits(config.memoryLimitBytes), logger),
     },
     clock: realClock,

@@ -110,9 +110,13 @@ export interface Config {
   readonly remoteAccess: RemoteAccess
   readonly storageEngine: 'rocksdb' | 'memory'
   readonly valueCacheBytes: number
+  /** True if `--value-cache-bytes` was given, in which case the cache borrows no memory. */
+  readonly isValueCacheFixed: boolean
   readonly writeBehindBytes: number
   /** 0 if the limit comes only from the cgroup and the machine. */
   readonly memoryLimitBytes: number
+  /** Infinity if the flag was not given. Kubernetes passes 0 for a container without a request. */
+  readonly memoryRequestBytes: number
   /** Undefined if the fast path is disabled. */
   readonly fastPath: (FastPathLimits & { readonly minRoundTripMs: number }) | undefined
   readonly console: 'auto' | 'on' | 'off' | 'read-only'
@@ -194,6 +198,9 @@ export function buildConfig(values: Values, given: FlagSource): { config: Config
     ...limitSettings(values),
     initialCluster,
     earlyCommit,
+    isValueCacheFixed: given('value-cache-bytes') !== undefined,
+    memoryRequestBytes:
+      given('memory-request-bytes') === undefined ? Number.POSITIVE_INFINITY : values['memory-request-bytes'],
     fastPath: usesFastPath(values, given) ? fastPathSettings(values) : undefined,
     cRaft: cRaftConfig(values, given, initialCluster),
     authToken: parseAuthToken(values['auth-token'], values['auth-token-ttl']),

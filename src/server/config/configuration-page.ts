@@ -32,6 +32,7 @@ const tuningFlags: readonly FlagName[] = [
   'value-cache-bytes',
   'write-behind-bytes',
   'memory-limit-bytes',
+  'memory-request-bytes',
   'max-concurrent-streams',
   'grpc-keepalive-min-time',
   'grpc-keepalive-interval',

@@ -219,9 +219,10 @@ export const flags = {
   'trace-keys': profiling(choice(['off', 'hash', 'plain']), 'off', 'How keys appear in request spans: omitted, as the first 16 digits of their SHA-256, or in plain text. Values are never included.'),
 
   'storage-engine': keelson(choice(['rocksdb', 'memory']), 'rocksdb', 'Storage engine: rocksdb, or memory with the WAL and snapshots on disk. Can be changed between restarts.'),
-  'value-cache-bytes': keelson(bytes, 64 * MiB, 'Size of the value cache, at most half of the memory limit. Other values are read from the storage engine.'),
+  'value-cache-bytes': keelson(bytes, 64 * MiB, 'Fixed size of the value cache, at most half of the memory limit. If the flag is not set, the cache also borrows free memory, up to a quarter of the memory limit or a sixteenth of a machine without one.'),
   'write-behind-bytes': keelson(bytes, 64 * MiB, 'Size of the write-behind buffer, at most 1/64 of the memory limit. When it is full, applying waits for the storage engine.'),
   'memory-limit-bytes': keelson(bytes, 0, "Memory that this member may use, if that is less than its cgroup's limit and the machine's memory. 0 uses the lower of those two."),
+  'memory-request-bytes': keelson(bytes, 0, "If set, the value cache borrows memory only while the member uses less than this. The chart sets it to the container's memory request."),
   'auto-repair': keelson(bool, true, 'Replace a damaged state with that of the leader. If false, the member keeps the damaged files for examination, and serves what it can verify.'),
   'compact-to-fit': keelson(choice(['never', 'if-new', 'always'], undefined, { true: 'always', false: 'never' }), 'never', 'Compact the oldest history before it fills the quota or the memory budget. if-new does so only in a store that was founded empty by a version that has this flag, and in one that was restored, forced or promoted from a store in which if-new was active.'),
   'auto-disarm-nospace': keelson(bool, true, 'Clear a NOSPACE alarm five seconds after a compaction leaves a tenth of both the quota and the memory budget free. If false, only `alarm disarm` clears it, as in etcd.'),

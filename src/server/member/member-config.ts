@@ -1,5 +1,6 @@
 /** A member's configuration, and the timeouts that follow from it. */
 import type { AutoCompaction } from './space/auto-compactor.ts'
+import type { CacheBorrowing } from './space/cache-borrower.ts'
 import type { MemoryLimits } from './space/memory-budget.ts'
 import type { TraceKeys } from './tracing/request-attributes.ts'
 
@@ -14,7 +15,10 @@ export interface MemberConfig {
   /** A value of 0 or less disables the quota. */
   readonly quotaBackendBytes: number
   readonly autoDisarmNoSpace: boolean
+  /** The memory that is reserved for the value cache. */
   readonly valueCacheBytes: number
+  /** If undefined, the value cache stays within its reserved memory. */
+  readonly cacheBorrowing?: CacheBorrowing | undefined
   /** Reads the current limits, which may change while the member runs. If undefined, memory is not limited. */
   readonly readMemoryLimits?: () => MemoryLimits
   readonly maxRequestBytes: number

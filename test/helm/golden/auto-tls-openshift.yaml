@@ -561,6 +561,8 @@ spec:
             - name: OTEL_RESOURCE_ATTRIBUTES
               value: k8s.namespace.name=$(POD_NAMESPACE),k8s.pod.name=$(POD_NAME),k8s.pod.uid=$(POD_UID),k8s.node.name=$(NODE_NAME),k8s.statefulset.name=store,k8s.container.name=keelson
             - { name: KEELSON_COMPACT_TO_FIT, value: if-new }
+            - name: KEELSON_MEMORY_REQUEST_BYTES
+              valueFrom: { resourceFieldRef: { resource: requests.memory, divisor: '1' } }
           ports:
             - { name: peer, containerPort: 2380 }
             - { name: client, containerPort: 2379 }

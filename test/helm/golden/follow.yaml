@@ -529,6 +529,8 @@ spec:
             - name: "UV_THREADPOOL_SIZE"
               value: "8"
             - { name: KEELSON_COMPACT_TO_FIT, value: if-new }
+            - name: KEELSON_MEMORY_REQUEST_BYTES
+              valueFrom: { resourceFieldRef: { resource: requests.memory, divisor: '1' } }
             - name: KEELSON_FOLLOW_PASSWORD
               valueFrom: { secretKeyRef: { name: "etcd-client", key: password } }
             - name: KEELSON_FOLLOW_USER

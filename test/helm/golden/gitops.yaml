@@ -536,6 +536,8 @@ spec:
             - { name: AWS_ENDPOINT_URL_S3, value: "https://minio.example:9000" }
             - { name: NODE_EXTRA_CA_CERTS, value: "/tls/s3/ca.crt" }
             - { name: KEELSON_COMPACT_TO_FIT, value: if-new }
+            - name: KEELSON_MEMORY_REQUEST_BYTES
+              valueFrom: { resourceFieldRef: { resource: requests.memory, divisor: '1' } }
           ports:
             - { name: peer, containerPort: 2380 }
             - { name: client, containerPort: 2379 }

@@ -158,6 +158,8 @@ spec:
             - name: "UV_THREADPOOL_SIZE"
               value: "8"
             - { name: KEELSON_COMPACT_TO_FIT, value: if-new }
+            - name: KEELSON_MEMORY_REQUEST_BYTES
+              valueFrom: { resourceFieldRef: { resource: requests.memory, divisor: '1' } }
           ports:
             - { name: peer, containerPort: 2380 }
             - { name: client, containerPort: 2379 }

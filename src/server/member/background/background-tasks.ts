@@ -6,6 +6,7 @@ import type { MemberParts } from '../member-parts.ts'
 import type { Scrubber } from '../scrub/scrubber.ts'
 import { AlarmLimits } from '../space/alarm-limits.ts'
 import { AutoCompactor } from '../space/auto-compactor.ts'
+import { CacheBorrower } from '../space/cache-borrower.ts'
 import { getCompactionLimit } from '../space/compaction-hold.ts'
 import { FitCompactor } from '../space/fit-compactor.ts'
 import type { MemoryGuard } from '../space/memory-guard.ts'
@@ -51,6 +52,7 @@ export class BackgroundTasks {
   readonly scrubber: Scrubber
   readonly #reclaimer: SpaceReclaimer
   readonly #compactor: AutoCompactor
+  readonly #cacheBorrower: CacheBorrower | undefined
   readonly #parts: BackgroundParts
   #engineSizes: EngineSizes
   /** The flushed index when `#engineSizes` was read. Without writes, only the engine's merges change the sizes. */
@@ -73,6 +75,7 @@ export class BackgroundTasks {
     this.fit = new FitCompactor(parts, this.space)
     this.#reclaimer = new SpaceReclaimer(parts)
     this.#compactor = createCompactor(parts, () => this.compactionLimit)
+    this.#cacheBorrower = createCacheBorrower(parts)
     this.corruption = createCorruptionCheck(parts, isLeader, this.fullScans)
   }
 
@@ -93,6 +96,7 @@ export class BackgroundTasks {
 
   /** Resolves once no background task uses the engine. */
   async close(): Promise<void> {
+    this.#cacheBorrower?.close()
     await Promise.all([
       this.#reclaimer.stop(),
       this.#compactor.close(),
@@ -129,6 +133,7 @@ export class BackgroundTasks {
       if (this.#ticks > 1) machine.store.checkpointIndexIfLoadIsLight(slowCheckSeconds)
     }
     this.memory.resizePool(this.#parts.resources.memory)
+    this.#cacheBorrower?.check()
     this.space.tick()
     this.fit.tick()
     // The truncator checks after each apply call, but misses entries that are applied asynchronously or during a
@@ -190,6 +195,19 @@ function createSpaceQuota(parts: BackgroundParts, isLeader: () => boolean, memor
     isMember,
     isAbsent: (id) => (isMember(id) ? !parts.peers.connectivity.isConnected(id) : machine.membership.isRemoved(id)),
     propose: (request, finish) => consensus.propose(request, finish),
+  })
+}
+
+function createCacheBorrower(parts: BackgroundParts): CacheBorrower | undefined {
+  const { config, clock, machine } = parts
+  if (config.cacheBorrowing === undefined) return undefined
+  return new CacheBorrower({
+    ...config.cacheBorrowing,
+    cache: machine.store.state.cache,
+    storeBytes: () => machine.store.rowBytes,
+    budget: parts.memoryBudget,
+    pool: parts.resources.memory,
+    nowMs: () => clock.monotonicMs(),
   })
 }
 

@@ -53,7 +53,7 @@ const mapEntriesMax = 8_000_000
 const keysMax = 500_000_000
 
 export class MemoryBudget {
-  /** `--value-cache-bytes`, reduced if the container was too small for it at startup. */
+  /** `--value-cache-bytes`, reduced if the container was too small for it at startup. `CacheBorrower` may add to it. */
   readonly valueCacheBytes: number
   readonly watcherBytesMax: number
   readonly #usableHeapBytes: number

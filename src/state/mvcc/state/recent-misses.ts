@@ -13,11 +13,11 @@ export class RecentMisses {
   readonly #rows = new Int32Array(capacity)
   /** The value of `#readBytes` after each row's last read. */
   readonly #readBytesThen = new Float64Array(capacity)
-  readonly #windowBytes: number
+  readonly #cache: { readonly limitBytes: number }
   #readBytes = 0
 
-  constructor(windowBytes: number) {
-    this.#windowBytes = windowBytes
+  constructor(cache: { readonly limitBytes: number }) {
+    this.#cache = cache
   }
 
   /** Records a read of the row, and returns true if it was also read recently. A false positive is harmless. */
@@ -25,7 +25,8 @@ export class RecentMisses {
     const hash = Math.imul(main, 0x9e3779b1) ^ Math.imul(sub, 0x85ebca6b)
     const position = hash >>> (32 - Math.log2(capacity))
     const wasSeen =
-      this.#rows[position] === hash && this.#readBytes - (this.#readBytesThen[position] as number) < this.#windowBytes
+      this.#rows[position] === hash &&
+      this.#readBytes - (this.#readBytesThen[position] as number) < this.#cache.limitBytes
     this.#readBytes += bytes
     this.#rows[position] = hash
     this.#readBytesThen[position] = this.#readBytes

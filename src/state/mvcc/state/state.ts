@@ -134,7 +134,7 @@ export class StoreState {
     this.scheduler = options.scheduler ?? new WorkScheduler((next) => void options.yieldToLoop().then(next))
     this.steps = options.steps ?? defaultStepSizes
     this.cache = new ValueCache(options.valueCacheBytes)
-    this.#recentMisses = new RecentMisses(options.valueCacheBytes)
+    this.#recentMisses = new RecentMisses(this.cache)
     this.usage = new UsageTracker(this.index, this.steps.keys)
   }
 

@@ -38,6 +38,9 @@ class Segment {
   liveBytes = 0
   /** True if a caller may hold a view of this segment. */
   hasViews = false
+  /** The neighbors in a `SegmentQueue`. */
+  older: Segment | undefined = undefined
+  newer: Segment | undefined = undefined
 
   constructor(id: number, bytes: Buffer) {
     this.id = id
@@ -51,6 +54,29 @@ class Segment {
   }
 }
 
+/** A linked list. Finding the first element of a Set skips all deleted ones, which would slow each put to a large cache. */
+class SegmentQueue {
+  oldest: Segment | undefined = undefined
+  #newest: Segment | undefined = undefined
+
+  add(segment: Segment): void {
+    segment.older = this.#newest
+    if (this.#newest === undefined) this.oldest = segment
+    else this.#newest.newer = segment
+    this.#newest = segment
+  }
+
+  /** The segment must be in the queue. */
+  delete(segment: Segment): void {
+    const { older, newer } = segment
+    if (older === undefined) this.oldest = newer
+    else older.newer = newer
+    if (newer === undefined) this.#newest = older
+    else newer.older = older
+    segment.older = segment.newer = undefined
+  }
+}
+
 class LocationPage {
   /** 0 if the slot's value is not cached. */
   readonly segmentIds = new Uint32Array(pageSlots)
@@ -59,7 +85,7 @@ class LocationPage {
 }
 
 export class ValueCache {
-  readonly #limitBytes: number
+  #limitBytes: number
   readonly #segmentBytes: number
   readonly #pages = new LazyPages(() => new LocationPage())
   /** Indexed by id. Id 0 is not used. */
@@ -67,8 +93,8 @@ export class ValueCache {
   readonly #freeIds: number[] = []
   /** The segment that receives small values. */
   #open: Segment | undefined = undefined
-  /** All other segments, oldest first. */
-  readonly #closed = new Set<Segment>()
+  /** All other segments. */
+  readonly #closed = new SegmentQueue()
   /** The closed segments that are more than half holes. */
   readonly #sparse = new Set<Segment>()
   /** The memory of a dropped segment. Reusing it spares V8 a full garbage collection for every 64 MiB of puts. */
@@ -84,6 +110,20 @@ export class ValueCache {
   /** The memory of all segments, including holes. */
   get bytes(): number {
     return this.#bytes
+  }
+
+  get limitBytes(): number {
+    return this.#limitBytes
+  }
+
+  /** Changes the limit. A lower one evicts the oldest values without a second chance, because a move needs memory. */
+  resize(limitBytes: number): void {
+    this.#limitBytes = limitBytes
+    while (this.#bytes > limitBytes) {
+      const { oldest } = this.#closed
+      if (oldest === undefined) this.#closeOpenSegment()
+      else this.#drop(oldest, 'none')
+    }
   }
 
   /** True if a value of this size can be added without evicting another. */
@@ -212,7 +252,7 @@ export class ValueCache {
   }
 
   #evictOldest(): void {
-    const [oldest] = this.#closed
+    const { oldest } = this.#closed
     if (oldest === undefined) this.#closeOpenSegment()
     else if (recordBytes(oldest.valueAt(0).length) === oldest.bytes.length && isMarked(oldest, 0)) {
       // A value with a segment of its own gets its second chance without a copy.
@@ -223,9 +263,9 @@ export class ValueCache {
   }
 
   /** Frees a closed segment, and moves the values to keep into the open one. */
-  #drop(segment: Segment, keep: 'all' | 'recentlyRead'): void {
+  #drop(segment: Segment, keep: 'all' | 'recentlyRead' | 'none'): void {
     // Without this limit, one put could move the whole cache after a range has read every value.
-    let budgetBytes = segment.bytes.length / 2
+    let budgetBytes = keep === 'none' ? 0 : segment.bytes.length / 2
     for (let offset = 0; segment.liveBytes > 0;) {
       const slot = segment.words[offset / 4] as number
       const bytes = recordBytes((segment.words[offset / 4 + 1] as number) >>> 1)
