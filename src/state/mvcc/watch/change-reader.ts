@@ -15,8 +15,8 @@ import { decodeRow } from '../types/row.ts'
 import { type ChangeRef, isInMemory, type RangeChanges } from './range-changes.ts'
 import type { KeyRange } from './watch-stream.ts'
 
-/** The most previous values that are loaded in one read. */
-const loadRows = 32
+/** The most previous values that are loaded in one read, unless they fill a message first. */
+const loadRows = 256
 
 /** All changes in a range of revisions, or those of one key range. A revision is never split, however many rows it has. */
 export class ChangeSlice {
@@ -201,13 +201,12 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
   let waiting: { readonly change: Change; readonly ref: RowRef }[] = []
   let waitingBytes = 0
   const loadWaiting = async (): Promise<void> => {
-    const loaded = new LoadedRows()
-    const refs = waiting.map(({ ref }) => ref)
-    await state.load(refs, loaded)
-    for (const { change, ref } of waiting) {
-      const row = defined(loaded.get(ref.main, ref.sub), 'a requested row has been loaded', ref)
-      bytes += setPrevious(change, decodeRow(row))
-    }
+    // A previous value is never its key's newest, so it bypasses the value cache.
+    const rows = await readRows(
+      state,
+      waiting.map(({ ref }) => ref),
+    )
+    for (const [i, { change }] of waiting.entries()) bytes += setPrevious(change, decodeRow(rows[i] as Buffer))
     waiting = []
     waitingBytes = 0
   }

@@ -130,14 +130,17 @@ export class WatcherGroups {
    */
   routeChanges(changes: readonly Change[]): WatcherGroup[] {
     const touched: WatcherGroup[] = []
+    const found = this.#found
     for (const change of changes) {
-      const exact = this.#keys.get(change.kv.key)
-      if (exact !== undefined) this.#found.push(exact)
-      this.#tree.find(change.kv.key, this.#found)
-      for (const group of this.#found) {
+      // A lookup hashes the key, even in an empty map.
+      const exact = this.#keys.size === 0 ? undefined : this.#keys.get(change.kv.key)
+      if (exact !== undefined) found.push(exact)
+      this.#tree.find(change.kv.key, found)
+      for (const group of found) {
         if (group.addChange(change)) touched.push(group)
       }
-      this.#found.length = 0
+      // Setting the length to 0 would free the array's storage, which the next change allocates again.
+      while (found.length > 0) found.pop()
     }
     return touched
   }
