@@ -105,8 +105,9 @@ async function startMember(
   }
 }
 
+const timeouts = [`--dial-timeout=${timeoutMinutes}m`, `--command-timeout=${timeoutMinutes}m`]
+
 async function keelsonctl({ clientUrl }: Member, ...args: string[]): Promise<string> {
-  const timeouts = [`--dial-timeout=${timeoutMinutes}m`, `--command-timeout=${timeoutMinutes}m`]
   return (await run('keelsonctl', [`--endpoints=${clientUrl}`, ...timeouts, ...args], training)).stdout
 }
 
@@ -148,6 +149,10 @@ await useCluster()
 await stopTrainee()
 const stopRestarted = await startMember(trainee, training)
 await keelsonctl(trainee, 'get', 'other')
+const snapshot = join(directory, 'snapshot.db')
+// A save changes a V8 flag, so it cannot add to a cache.
+await run('keelsonctl', [`--endpoints=${trainee.clientUrl}`, ...timeouts, 'snapshot', 'save', snapshot], plain)
+await keelsonctl(trainee, 'snapshot', 'status', snapshot)
 await stopRestarted()
 
 const checking = { ...plain, NODE_DEBUG: 'keelson' }
@@ -155,4 +160,6 @@ const stopChecked = await startMember(trainee, checking)
 const [memberLog] = await Promise.all([stopChecked(), stopPartner()])
 assertCacheAccepted('keelson', memberLog)
 assertCacheAccepted('keelson-server', memberLog)
-assertCacheAccepted('keelsonctl', (await run('keelsonctl', ['version'], checking)).stderr)
+const { stderr: clientLog } = await run('keelsonctl', ['snapshot', 'status', snapshot], checking)
+assertCacheAccepted('keelsonctl', clientLog)
+assertCacheAccepted('keelsonctl-more', clientLog)

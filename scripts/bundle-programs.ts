@@ -3,12 +3,12 @@
  * and a script's code cache can hold every function that a run calls (`src/platform/process/load-program.ts`). A module that is imported
  * dynamically is still evaluated only then. The scripts are not minified, so that stack traces stay readable.
  *
- * `keelson` reads its command line, usually restarts itself, and only then runs the server or a proxy. These two are subprograms with
+ * `keelson` reads its command line, may restart itself, and only then runs the server or a proxy. These two are subprograms with
  * scripts of their own, because loading the server's twice would add a tenth to a start. A subprogram gets the modules that it has in
  * common with `keelson` from there, so a process has one instance of each module. It follows that a process may load only one subprogram.
  *
- * An installation from npm may have no cache, and V8 then parses a whole script. There, everything that the commands of `keelsonctl`
- * import only dynamically is a subprogram too, which the common commands never load.
+ * A run reads and checks a whole script, and without a cache V8 also parses it. Everything that the commands of `keelsonctl` import only
+ * dynamically is therefore a subprogram too, which the common commands never load.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
@@ -64,7 +64,7 @@ const threads: readonly Script[] = [
 
 /**
  * The packages that every run of a script loads, which the image inlines with their dependencies. The server's script must not inline
- * grpc-js, because the trace exporter needs the same instance.
+ * grpc-js, because the trace exporter needs the same instance. `keelsonctl-more` must use grpc-js only through the client, or it would load a second copy.
  */
 const startPackages: Readonly<Record<string, readonly string[]>> = {
   keelson: ['convict'],
@@ -204,11 +204,9 @@ function buildGetters(
 /** @returns the files that the program's scripts contain */
 async function bundleProgram(context: BundleContext, { lazyPart, ...program }: Program): Promise<string[]> {
   const { eager, lazyEntries } = await traceImports(context, program)
-  const hasLazyPart = lazyPart !== undefined && !context.inlinesPackages
-  const subprograms = hasLazyPart ? [{ name: lazyPart, entries: lazyEntries }] : program.subprograms
+  const subprograms = lazyPart === undefined ? program.subprograms : [{ name: lazyPart, entries: lazyEntries }]
   const loaders = new Map(subprograms.flatMap(({ entries }) => entries.map((entry) => [entry, ''])))
   const files = await bundleScript(context, program, loaders)
-  if (subprograms.length === 0) return files
 
   const shared = new Map<string, string>()
   for (const file of files.filter((each) => !each.startsWith('../') && !loaders.has(each)))

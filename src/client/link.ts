@@ -122,6 +122,11 @@ export class Link {
     }, drainTickMs).unref()
   }
 
+  /** Calls `listener` once the channel is no longer connected. */
+  onceNotReady(listener: () => void): void {
+    this.grpc.getChannel().watchConnectivityState(grpc.connectivityState.READY, Number.POSITIVE_INFINITY, listener)
+  }
+
   get isClosed(): boolean {
     return this.grpc.getChannel().getConnectivityState(false) === grpc.connectivityState.SHUTDOWN
   }

@@ -113,8 +113,8 @@ test('the image builds, and a member runs from it as a non-root user on a read-o
     await using member = KeelsonProcess.spawnCommand([...asOtherUser, ...config.Entrypoint, ...flags])
     await member.waitForLine(({ msg }) => msg === 'ready to serve client requests')
     assert.deepEqual(
-      cacheReports(member.lines.map(({ msg }) => msg).join('\n')),
-      ['keelson', 'keelson', 'keelson-server'].map(trained),
+      [...new Set(cacheReports(member.lines.map(({ msg }) => msg).join('\n')))],
+      ['keelson', 'keelson-server'].map(trained),
     )
   }
 

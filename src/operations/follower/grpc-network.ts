@@ -2,7 +2,6 @@
 
 import { mkdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { connectivityState } from '@grpc/grpc-js'
 import { causeMessage, errorMessage } from '../../base/error-message.ts'
 import { formatByteSize } from '../../base/format-size.ts'
 import { callError, RpcError, wasNeverProcessed } from '../../client/errors.ts'
@@ -93,7 +92,7 @@ class GrpcConnection implements Connection {
     this.#temporaryDirectory = temporaryDirectory
     // A probe would otherwise reconnect the link, possibly to a cluster with another history.
     link.isPinned = true
-    link.grpc.getChannel().watchConnectivityState(connectivityState.READY, Number.POSITIVE_INFINITY, () => this.close())
+    link.onceNotReady(() => this.close())
   }
 
   get bytesReceived(): number {

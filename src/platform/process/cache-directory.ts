@@ -2,8 +2,10 @@
  * Where compiled code may be cached. V8 executes a cache, so no other user may be able to write to it. Node.js's default directory is
  * shared by all users and is not checked, so each user gets a private directory instead.
  */
-import { lstatSync, mkdirSync, realpathSync, statfsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { requireBuiltin } from './require-builtin.ts'
+
+const { lstatSync, mkdirSync, realpathSync, statfsSync } = requireBuiltin('node:fs')
+const { dirname, join } = requireBuiltin('node:path')
 
 const writableByOthers = 0o022
 const sticky = 0o1000

@@ -6,9 +6,11 @@
  *
  * Layout: | V8's data | workloads, as a JSON array | length of the JSON u32le | CRC-32 u32le |
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { crc32 } from 'node:zlib'
 import { isProtectedFile, isSystemError } from './cache-directory.ts'
+import { requireBuiltin } from './require-builtin.ts'
+
+const { readFileSync, renameSync, rmSync, writeFileSync } = requireBuiltin('node:fs')
+const { crc32 } = requireBuiltin('node:zlib')
 
 export interface CodeCache {
   readonly data: Buffer

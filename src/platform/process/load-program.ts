@@ -5,20 +5,22 @@
  * The image has a trained cache next to each script. Elsewhere a program fills caches in the user's private directory as it runs.
  * A cache only saves time: without a usable one, V8 compiles the script. `NODE_DEBUG=keelson` prints which caches are used.
  */
-import { isAscii } from 'node:buffer'
-import { readFileSync } from 'node:fs'
-// With named imports, an old Node.js would fail before `requireSupportedNode` can explain why.
-import nodeModule from 'node:module'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { debuglog } from 'node:util'
-import { cachedDataVersionTag } from 'node:v8'
-import { Script } from 'node:vm'
+import type vm from 'node:vm'
 import { isTraining } from '../io/training.ts'
 import { isSystemError, openPrivateDirectory } from './cache-directory.ts'
 import { hashScript, readCodeCache, writeCodeCache } from './code-cache.ts'
+import { requireBuiltin } from './require-builtin.ts'
 import { requireSupportedNode } from './require-node.ts'
+
+const { isAscii } = requireBuiltin('node:buffer')
+const { readFileSync } = requireBuiltin('node:fs')
+const nodeModule = requireBuiltin('node:module')
+const { tmpdir } = requireBuiltin('node:os')
+const { join } = requireBuiltin('node:path')
+const { fileURLToPath } = requireBuiltin('node:url')
+const { debuglog } = requireBuiltin('node:util')
+const { cachedDataVersionTag } = requireBuiltin('node:v8')
+const { Script } = requireBuiltin('node:vm')
 
 /**
  * Adds the functions that have run so far to the user's caches, unless these already cover the workload. Does nothing after the program
@@ -37,7 +39,7 @@ type ScriptFunction = (require: NodeJS.Require, path: string, load: LoadScript, 
 type LoadScript = (name: string, sharedModules?: object) => unknown
 
 interface CompiledScript {
-  readonly script: Script
+  readonly script: vm.Script
   readonly hash: number
   /** The cache that V8 has accepted, if any. */
   readonly cachePath?: string

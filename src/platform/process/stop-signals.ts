@@ -5,7 +5,6 @@
  * holds during `execve`: a signal that a handler has caught just before would vanish with the old program. Linux applies
  * no default action to process 1 of a container, so that process needs a handler at all times and must not call `execve`.
  */
-import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 
 export const stopSignals = ['SIGTERM', 'SIGINT'] as const
@@ -27,6 +26,8 @@ export function emulateDefaultAction(): void {
 
 /** The substitute for `execve` in process 1: runs Node.js as a child, forwards the signals, and exits with its code. */
 export function continueInChild(args: readonly string[], env: NodeJS.ProcessEnv): Promise<never> {
+  // Not imported, because every program loads this module, and few start a child.
+  const { spawn } = process.getBuiltinModule('node:child_process')
   const child = spawn(process.execPath, args, { env, stdio: 'inherit' })
   listenToSignals((signal) => child.kill(signal))
   child.on('exit', (code, signal) => process.exit(signal === null ? code : exitCodeOf(signal)))

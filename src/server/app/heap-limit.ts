@@ -11,6 +11,9 @@ import { watchCgroupMemoryLimit } from '../../platform/io/cgroup-memory.ts'
 import type { MemoryLimits } from '../member/space/memory-budget.ts'
 
 const MiB = 1024 * 1024
+const GiB = 1024 * MiB
+/** `heap_size_limit` includes the young generation, whose size V8 does not report. By default it is less than a tenth of the limit. */
+const oldGenerationShare = 0.92
 /** The minimum memory to leave outside the heap, for the value cache and RocksDB. */
 const offHeapBytes = 768 * MiB
 /** Heap bytes needed per byte of quota when the store is full of very small keys with leases. */
@@ -22,14 +25,23 @@ const readCgroupLimit = watchCgroupMemoryLimit()
 
 /** @param flagBytes the value of `--memory-limit-bytes`. It cannot raise a limit that the kernel enforces. */
 export function memoryLimits(flagBytes = 0): MemoryLimits {
-  // `heap_size_limit` includes the young generation, whose size V8 does not report. By default it is less than a tenth
-  // of the limit.
-  const heapBytes = explicitHeapBytes() ?? Math.floor(0.92 * getHeapStatistics().heap_size_limit)
+  const heapBytes = explicitHeapBytes() ?? Math.floor(oldGenerationShare * getHeapStatistics().heap_size_limit)
   const cgroupBytes = readCgroupLimit()
   // Node.js mistakes cgroup v1's soft limit for a limit, so its figure is used only if no other is visible.
   const containerBytes = Number.isFinite(cgroupBytes) ? cgroupBytes : process.constrainedMemory()
   const limits = [totalmem(), containerBytes, flagBytes].filter((bytes) => bytes > 0)
   return { heapBytes, processBytes: Math.min(...limits) }
+}
+
+/**
+ * What `memoryLimits` would report as `heapBytes` if this process had no heap options. V8 cannot be asked, so this repeats its rule for
+ * 512 MiB of memory or more. `test/e2e/process/image-settings.test.ts` compares the two.
+ */
+export function defaultHeapBytes(): number {
+  const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
+  const oldBytes = Math.min(Math.max(memoryBytes / 2, 256 * MiB), memoryBytes < 15 * GiB ? 2 * GiB : 4 * GiB)
+  const semiSpaceBytes = Math.min(2 ** Math.ceil(Math.log2(oldBytes / 64)), 32 * MiB)
+  return Math.floor(oldGenerationShare * (oldBytes + 3 * semiSpaceBytes))
 }
 
 /**
@@ -43,8 +55,8 @@ export function largerHeapMiB({ heapBytes, processBytes }: MemoryLimits, quotaBy
 }
 
 /** The options of the running Node.js, from its command line and its environment. */
-export function nodeOptions(): string[] {
-  return [...(process.env['NODE_OPTIONS'] ?? '').split(/[\s"]+/), ...process.execArgv]
+export function nodeOptions(env: NodeJS.ProcessEnv = process.env): string[] {
+  return [...(env['NODE_OPTIONS'] ?? '').split(/[\s"]+/), ...process.execArgv]
 }
 
 function explicitHeapBytes(): number | undefined {

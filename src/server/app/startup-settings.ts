@@ -2,6 +2,9 @@
  * Applies the settings that can only be chosen before a process starts. If any would help, the server replaces
  * itself with `execve`, which keeps its process ID. Process 1 of a container would lose signals meanwhile, so
  * it starts a child instead.
+ *
+ * The image's `deploy/launch` predicts the settings, and passes them as a preset. The server chooses its settings as if it had no preset,
+ * and restarts only if they differ. A wrong prediction therefore costs only time.
  */
 import { availableParallelism } from 'node:os'
 import { assert } from '../../base/assert.ts'
@@ -10,7 +13,7 @@ import { restartedVariable } from '../../platform/process/restart-variable.ts'
 import { continueInChild, isProcessOne } from '../../platform/process/stop-signals.ts'
 import type { Config } from '../config/config.ts'
 import type { MemoryLimits } from '../member/space/memory-budget.ts'
-import { largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
+import { defaultHeapBytes, largerHeapMiB, memoryLimits, nodeOptions } from './heap-limit.ts'
 import { runtimeEnvironment } from './runtime-environment.ts'
 import { chooseProfile } from './runtime-profile.ts'
 
@@ -19,6 +22,9 @@ import { chooseProfile } from './runtime-profile.ts'
  * them, so on a small machine they would take the processors from the main thread for tens of milliseconds.
  */
 const v8ThreadsDefault = 4
+
+/** Lists the variables that `deploy/launch` has set, as opposed to the user. */
+const presetVariable = '_KEELSON_PRESET'
 
 export interface StartupSettings {
   readonly nodeOptions: readonly string[]
@@ -57,13 +63,16 @@ export async function reexecWithSettings(
   { quotaBackendBytes, memoryLimitBytes }: Pick<Config, 'quotaBackendBytes' | 'memoryLimitBytes'>,
   mayRestart: boolean,
 ): Promise<string | undefined> {
+  const hasPreset = process.env[presetVariable] !== undefined
+  const userEnv = withoutPreset(process.env)
   const missing = missingSettings({
-    limits: memoryLimits(memoryLimitBytes),
+    limits: { ...memoryLimits(memoryLimitBytes), ...(hasPreset && { heapBytes: defaultHeapBytes() }) },
     processors: availableParallelism(),
     quotaBytes: quotaBackendBytes,
-    nodeOptions: nodeOptions(),
-    env: process.env,
+    nodeOptions: nodeOptions(userEnv),
+    env: userEnv,
   })
+  if (hasPreset && isInEnvironment(missing)) return undefined
   const assignments = Object.entries(missing.env).map(([name, value]) => `${name}=${value}`)
   if (missing.nodeOptions.length > 0) {
     const text = missing.nodeOptions.join(' ')
@@ -75,8 +84,18 @@ export async function reexecWithSettings(
     return `run Node.js without file capabilities or set-user-ID: the system removed ${assignments.join(' ')}`
   if (!mayRestart) return `set ${assignments.join(' ')}`
   const args = [...missing.nodeOptions, ...process.execArgv, ...process.argv.slice(1)]
-  const env = { ...process.env, ...missing.env, [restartedVariable]: String(process.pid) }
+  const env = { ...userEnv, ...missing.env, [restartedVariable]: String(process.pid) }
   if (isProcessOne) return continueInChild(args, env)
   assert(process.execve !== undefined, 'every supported platform has execve')
   return process.execve(process.execPath, [restartArgv0, ...args], env)
+}
+
+function withoutPreset(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const names = [presetVariable, ...(env[presetVariable]?.split(' ') ?? [])]
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)))
+}
+
+function isInEnvironment({ nodeOptions, env }: StartupSettings): boolean {
+  const wanted = { ...env, NODE_OPTIONS: nodeOptions.join(' ') }
+  return Object.entries(wanted).every(([name, value]) => process.env[name] === value)
 }

@@ -61,6 +61,10 @@ test('the scripts use platform/io/node-http.ts instead of importing node:http', 
   assert.ok(!readScripts().some((text) => /(from |require\()"node:http"/.test(text)))
 })
 
+test("keelsonctl's second script does not require grpc-js, which the image inlines into the first", () => {
+  assert.ok(!readFileSync(join(scripts, 'keelsonctl-more.cjs'), 'utf8').includes('require("@grpc/grpc-js")'))
+})
+
 test('the scripts are ASCII, which V8 keeps in one byte for each character', () => {
   const lines = readScripts().flatMap((text) => text.match(/^.*\P{ASCII}.*$/gmu) ?? [])
   assert.deepEqual(lines, [])
