@@ -8,6 +8,7 @@ import type { SaveCodeCache } from '../platform/process/load-program.ts'
 import { createLogger, type DeferredLogLine, type Logger } from '../platform/telemetry/log.ts'
 import { errorText } from '../platform/telemetry/log-format.ts'
 import { canReexec } from '../server/app/can-reexec.ts'
+import { EarlyListeners } from '../server/app/early-listeners.ts'
 import { reexecWithSettings } from '../server/app/startup-settings.ts'
 import { parseCommandLine } from '../server/config/command-line.ts'
 import type { Config } from '../server/config/config.ts'
@@ -42,11 +43,12 @@ export async function runMember(
   const logger = await openLog(commandLine.config)
   if (advice !== undefined) logger.info('other startup settings would suit this machine better', { advice })
   for (const { level, msg, fields } of [...earlyLog, ...commandLine.log]) logger[level](msg, fields)
-  // Imported lazily to keep `--version`, `--help` and the restart fast.
+  const earlyListeners = await EarlyListeners.open(commandLine.config, logger)
+  // Imported lazily to keep `--version`, `--help` and the restart fast, and to open the ports early.
   const { runServer } = await import('../server/app/run-server.ts')
   // The last chance, because the server changes V8's flags.
   saveCodeCache('member')
-  process.exitCode = await runServer(commandLine.config, logger)
+  process.exitCode = await runServer(commandLine.config, logger, earlyListeners)
   logger.close()
   // Exit even if something, such as a scraper's idle keep-alive connection, keeps the event loop alive.
   process.exit()

@@ -20,7 +20,7 @@ export class ConnectionLimit {
     this.max = max
   }
 
-  /** Call this before `server` listens. */
+  /** Call this before `server` accepts a connection. */
   applyTo(server: Server, log: WarningLog): void {
     this.#servers.set(server, 0)
     server.on('connection', (socket: Socket) => {

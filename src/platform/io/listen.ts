@@ -20,7 +20,7 @@ const backlog = 65_535
 export interface ListenRetryOptions {
   /** Called once, when `listen` starts waiting for a port that a connection is using. */
   readonly onWait: () => void
-  readonly timeoutMs?: number
+  readonly timeoutMs?: number | undefined
 }
 
 /** @throws Error with a short description of the problem with the address */
@@ -68,7 +68,7 @@ export async function canBind({ host, port }: { readonly host: string; readonly 
 }
 
 /** True if a server accepts connections at the address. */
-function hasListener({ host, port = 0 }: ListenOptions): Promise<boolean> {
+export function hasListener({ host, port = 0 }: ListenOptions): Promise<boolean> {
   const anywhere = host === undefined || host === '0.0.0.0' || host === '::'
   return new Promise((resolve) => {
     const probe = connect({ host: anywhere ? 'localhost' : host, port })

@@ -14,7 +14,7 @@ import { sendNotFound, sendText } from './reply.ts'
 
 /** The member state that the checks inspect, and listeners for their results. */
 export interface HealthPort extends Probe {
-  /** False while the client port is closed or draining. The metrics port opens earlier, and closes later. */
+  /** False until the client port serves, and while it drains. The metrics port opens earlier, and closes later. */
   servesClients(): boolean
   /** Called with the result of each `/health` request. */
   onHealth?(healthy: boolean): void

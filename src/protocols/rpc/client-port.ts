@@ -6,23 +6,20 @@
  */
 
 import type { Server as HttpServer, IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import type { Server, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createServer as createTlsServer, type PeerCertificate, type TLSSocket, type TlsOptions } from 'node:tls'
-import { formatHostPort } from '../../base/address.ts'
 import { assert } from '../../base/assert.ts'
-import { type ConnectionLimit, connectionLimits } from '../../platform/io/connection-limit.ts'
 import { closeOnError } from '../../platform/io/error-boundary.ts'
 import { logRejectedConnection, tlsHandshakeRecordType } from '../../platform/io/handshake-failure.ts'
 import { httpServerOptions, shouldUpgrade } from '../../platform/io/http-server-options.ts'
-import { listen } from '../../platform/io/listen.ts'
 import { createServer as createHttpServer } from '../../platform/io/node-http.ts'
 import { getUnderlyingConnection } from '../../platform/io/underlying-connection.ts'
 import { installTlsChecks } from '../../platform/tls/accept.ts'
 import type { ChainCheck } from '../../platform/tls/presented-chain.ts'
-import type { Log } from '../api/calls/service.ts'
 import type { Dismissal } from './dismissal.ts'
 import { Http1Connection } from './http1-connection.ts'
+import { formatListenAddress, type ListenAddress, Listener, type ListenerOptions } from './listener.ts'
 
 /** Accepts HTTP/2 connections. */
 export interface ConnectionHost {
@@ -34,17 +31,12 @@ export interface ConnectionHost {
   drain(): Promise<void>
 }
 
-export interface ClientPortOptions {
+export interface ClientPortOptions extends ListenerOptions {
   /** If undefined, the port serves only HTTP/1. */
   readonly grpc: ConnectionHost | undefined
   readonly http: RequestListener
   /** Handles a protocol upgrade. If the handler returns false, the request is served as plain HTTP/1. */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => boolean
-  readonly log: Log
-  /** Defaults to the limit for clients. */
-  readonly limit?: ConnectionLimit
-  /** Lets several processes listen on one address, with the kernel distributing connections. */
-  readonly reusePort?: boolean
   /** Timeout for a connection's first bytes, and for the headers of an HTTP/1 request. */
   readonly firstBytesTimeoutMs?: number
 }
@@ -59,8 +51,6 @@ export interface ListenTls {
   readonly findRejectionReason?: (certificate: PeerCertificate, remoteAddress: string) => Promise<string | undefined>
 }
 
-export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string }
-
 interface PlaintextListener {
   /** A TLS server that does not listen itself, but receives the connections that start with a handshake. */
   tlsServer: Server | undefined
@@ -70,28 +60,12 @@ const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n', 'latin1')
 const defaultFirstBytesMs = 10_000
 /** How often to check for slow HTTP/1 connections. */
 const checkIntervalMs = 5_000
-/** TCP keepalive after 30 seconds, as in etcd. */
-const keepAlive = { keepAlive: true, keepAliveInitialDelay: 30_000 }
-
-/** @throws Error that names the address */
-export async function listenForClients(
-  server: Server,
-  address: ListenAddress,
-  options: Pick<ClientPortOptions, 'log' | 'reusePort'>,
-): Promise<void> {
-  const at = formatListenAddress(address)
-  await listen(server, options.reusePort === true ? { ...address, reusePort: true } : address, {
-    onWait: () => options.log.warn('waiting for the port, which is in use by an outgoing connection', { address: at }),
-  }).catch(({ message }: Error) => {
-    throw new Error(`cannot listen on ${at}: ${message}`)
-  })
-}
 
 export class ClientPort {
   readonly #options: ClientPortOptions
   readonly #http: HttpServer
   readonly #firstBytesTimeoutMs: number
-  readonly #listeners = new Set<Server>()
+  readonly #listeners = new Set<Listener>()
   /** Plaintext listeners, keyed by address. */
   readonly #plaintextListeners = new Map<string, PlaintextListener>()
   readonly #connections = new Set<Socket>()
@@ -150,16 +124,24 @@ export class ClientPort {
       shared.tlsServer = this.#createTlsServer(tls)
       return address
     }
-    const plaintext: PlaintextListener = { tlsServer: undefined }
-    const server = tls === undefined ? this.#createPlaintextServer(plaintext) : this.#createTlsServer(tls)
-    const { log, limit = connectionLimits.client } = this.#options
-    limit.applyTo(server, log)
-    await listenForClients(server, address, this.#options)
-    server.on('error', (error) => this.#options.log.error('a client port failed', { error: error.message }))
-    this.#listeners.add(server)
-    const bound = 'path' in address ? address : { ...address, port: (server.address() as AddressInfo).port }
-    if (tls === undefined) this.#plaintextListeners.set(formatListenAddress(bound), plaintext)
-    return bound
+    return this.adopt(await Listener.open(address, this.#options), tls)
+  }
+
+  /** Serves the connections of an open listener, including those that it holds, and closes it in `drain`. Returns its address. */
+  adopt(listener: Listener, tls?: ListenTls): ListenAddress {
+    this.#listeners.add(listener)
+    if (tls === undefined) {
+      const plaintext: PlaintextListener = { tlsServer: undefined }
+      this.#plaintextListeners.set(formatListenAddress(listener.address), plaintext)
+      listener.serve((socket) => {
+        this.#track(socket)
+        this.#detectProtocol(socket, plaintext)
+      })
+    } else {
+      const tlsServer = this.#createTlsServer(tls)
+      listener.serve((socket) => toTls(socket, tlsServer))
+    }
+    return listener.address
   }
 
   get connectionCount(): number {
@@ -205,21 +187,10 @@ export class ClientPort {
     clearTimeout(graceTimer)
   }
 
-  #createPlaintextServer(plaintext: PlaintextListener): Server {
-    const server = createServer({ allowHalfOpen: true, noDelay: true, ...keepAlive })
-    server.on('connection', (socket) => {
-      this.#track(socket)
-      this.#detectProtocol(socket, plaintext)
-    })
-    return server
-  }
-
   #createTlsServer(tls: ListenTls): Server {
     const protocols = this.#options.grpc === undefined ? ['http/1.1'] : ['h2', 'http/1.1']
     const server = createTlsServer({
       ...tls.options(),
-      ...keepAlive,
-      noDelay: true,
       ALPNProtocols: protocols,
       handshakeTimeout: this.#firstBytesTimeoutMs,
     })
@@ -282,11 +253,8 @@ export class ClientPort {
       socket.setTimeout(0)
       socket.removeAllListeners('timeout')
       socket.unshift(bytes)
-      if (tlsServer !== undefined) {
-        // TLS has its own close message, so a TCP half-close without that message means a broken connection.
-        socket.allowHalfOpen = false
-        tlsServer.emit('connection', socket)
-      } else if (maybeHttp2) this.#toGrpc(socket)
+      if (tlsServer !== undefined) toTls(socket, tlsServer)
+      else if (maybeHttp2) this.#toGrpc(socket)
       else this.#toHttp(socket)
     }
     socket.on('readable', onReadable)
@@ -336,6 +304,12 @@ export class ClientPort {
   }
 }
 
+function toTls(socket: Socket, tlsServer: Server): void {
+  // TLS has its own close message, so a TCP half-close without that message means a broken connection.
+  socket.allowHalfOpen = false
+  tlsServer.emit('connection', socket)
+}
+
 function asConnection(socket: Duplex): Http1Connection {
   assert(socket instanceof Http1Connection, 'the HTTP/1 server gets only wrapped sockets')
   return socket
@@ -359,9 +333,4 @@ const notHttpErrorCodes: ReadonlySet<string> = new Set([
 const clientErrorStatus: Readonly<Record<string, string>> = {
   ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
   HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
-}
-
-function formatListenAddress(address: ListenAddress): string {
-  if ('path' in address) return address.path
-  return formatHostPort(address)
 }

@@ -1,7 +1,7 @@
 /**
  * Decides what the image's health check requires of a member.
  *
- * Compose starts an application once the member is healthy, so the check is normally `/health`: a leader, and an open client port.
+ * Compose starts an application once the member is healthy, so the check is normally `/health`: a leader, and a client port that serves.
  * Docker Swarm gives the check two more meanings. It publishes a container's name only once the container is healthy, and it kills
  * a container that becomes unhealthy. A member needs published names to get a leader, and a kill restores no quorum, clears no
  * alarm and restarts a snapshot transfer. A member under Swarm therefore passes whenever it responds.

@@ -11,14 +11,17 @@ import { isWorthLeaving } from '../../protocols/api/calls/outage.ts'
 import type { Services } from '../../protocols/api/services.ts'
 import { formatHealth, isLivenessProbe } from '../../protocols/http/health.ts'
 import { sendText } from '../../protocols/http/reply.ts'
-import { ClientPort, type ListenAddress } from '../../protocols/rpc/client-port.ts'
+import { ClientPort } from '../../protocols/rpc/client-port.ts'
+import type { ListenAddress, Listener } from '../../protocols/rpc/listener.ts'
 import { errorTable } from '../../rules/errors.ts'
 import type { Url } from '../config/urls.ts'
 import type { MemberCondition } from '../member/condition/member-condition.ts'
 import { drainMs } from '../member/limits.ts'
 import type { ClientTls } from '../tls-policy/client-tls.ts'
 import { ClientDismissal } from './client-dismissal.ts'
+import type { EarlyListeners } from './early-listeners.ts'
 import type { Handlers } from './handlers.ts'
+import { toListenAddress } from './listen-addresses.ts'
 import type { ProcessContext } from './process-context.ts'
 
 /** Scripts wait for this line of etcd's, after a start and after a recovery. */
@@ -32,6 +35,7 @@ interface BoundUrl {
 
 export class Listeners {
   readonly #context: ProcessContext
+  readonly #early: EarlyListeners | undefined
   readonly #services: Services
   readonly #console: Handlers['console']
   readonly #logFields: { readonly 'local-member-id': string }
@@ -46,13 +50,14 @@ export class Listeners {
   #phase: 'starting' | 'binding' | 'serving' = 'starting'
   #isStopped = false
 
-  constructor(context: ProcessContext, handlers: Handlers, memberId: bigint) {
+  constructor(context: ProcessContext, handlers: Handlers, memberId: bigint, early: EarlyListeners | undefined) {
     const { services, grpc, metrics } = handlers
     // The gateway's calls pass the same admission as gRPC calls.
     const client = { ...handlers.client, http: this.#onceServing(handlers.client.http, /^\/v3(?:\/[a-z]+)+$/) }
     const plain = this.#onceServing(handlers.plain)
     const { config, logger } = context
     this.#context = context
+    this.#early = early
     this.#services = services
     this.#dismissal = new ClientDismissal({
       clock: realClock,
@@ -142,7 +147,10 @@ export class Listeners {
   async #bindClients(): Promise<BoundUrl[]> {
     const bound: BoundUrl[] = []
     for (const { port, urls, traffic } of this.#clients) {
-      for (const url of urls) bound.push({ url, traffic, address: await listen(port, url, this.#context.tls.client) })
+      for (const url of urls) {
+        const address = await listen(port, url, this.#context.tls.client, this.#early?.take(url))
+        bound.push({ url, traffic, address })
+      }
     }
     return bound
   }
@@ -233,15 +241,15 @@ const respondNotFound: RequestListener = (_request, response) => {
   response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' }).end('404 page not found\n')
 }
 
-export function toListenAddress({ host, port, path }: Url): ListenAddress {
-  return path === '' ? { host, port } : { path }
-}
-
-function listen(port: ClientPort, url: Url, tls: ClientTls | undefined): Promise<ListenAddress> {
-  return port.listen(
-    toListenAddress(url),
-    isSecureScheme(url.scheme) ? defined(tls, 'a secure URL has a TLS configuration') : undefined,
-  )
+/** @param opened the URL's listener, if it is open already */
+async function listen(
+  port: ClientPort,
+  url: Url,
+  tls: ClientTls | undefined,
+  opened?: Listener,
+): Promise<ListenAddress> {
+  const urlTls = isSecureScheme(url.scheme) ? defined(tls, 'a secure URL has a TLS configuration') : undefined
+  return opened === undefined ? port.listen(toListenAddress(url), urlTls) : port.adopt(opened, urlTls)
 }
 
 function logServing(

@@ -11,10 +11,15 @@ import { sleep } from '../../platform/io/clock.ts'
 import { lookup } from '../../platform/io/dns/lookup.ts'
 import type { MemberInfo } from '../../protocols/api/calls/member-port.ts'
 import type { Host, HostOptions } from '../member/host.ts'
+import { connectionHoldMs } from './early-listeners.ts'
 
 /** Long enough for an election, so that an ordinary restart never opens the ports early. */
 const waitElectionTimeouts = 4
 const connectTimeoutMs = 2_000
+/** The margin is for a starting member whose timer is late. */
+const outlastHoldMs = connectionHoldMs + 1_000
+
+type Voter = Pick<MemberInfo, 'id' | 'isLearner' | 'clientUrls'>
 
 /** Resolves to true once the cluster appears to have no quorum, or to false once `signal` has aborted. */
 export async function waitForLostQuorum(
@@ -29,7 +34,7 @@ export async function waitForLostQuorum(
     const members = host.running?.machine.membership.members() ?? []
     const hasServed = members.some(({ id, clientUrls }) => id === host.memberId && clientUrls.length > 0)
     if (!hasServed || host.hasLeader()) continue
-    const mayServe = await othersMayServe(members, host.memberId)
+    const mayServe = await othersMayServe(members, host.memberId, () => sleep(clock, outlastHoldMs, signal))
     if (signal.aborted || host.hasLeader()) continue
     if (!mayServe) return true
     if (hasWarned || host.peers?.oldVoters.reason !== undefined) continue
@@ -40,14 +45,26 @@ export async function waitForLostQuorum(
   }
 }
 
-/** True if a majority of the voters, without `self`, accepts connections from clients. */
+/**
+ * True if a majority of the voters, without `self`, accepts connections from clients. A restarting member accepts them for a while
+ * without serving, so a voter counts only if it still does after `outlastHold`.
+ */
 export async function othersMayServe(
-  members: readonly Pick<MemberInfo, 'id' | 'isLearner' | 'clientUrls'>[],
+  members: readonly Voter[],
   self: bigint,
+  outlastHold: () => Promise<void>,
 ): Promise<boolean> {
   const voters = members.filter(({ isLearner }) => !isLearner)
-  const listening = await Promise.all(voters.map(({ id, clientUrls }) => id !== self && isListening(clientUrls)))
-  return listening.filter(Boolean).length > voters.length / 2
+  const isMajority = ({ length }: readonly Voter[]): boolean => length > voters.length / 2
+  const listening = await selectListening(voters.filter(({ id }) => id !== self))
+  if (!isMajority(listening)) return false
+  await outlastHold()
+  return isMajority(await selectListening(listening))
+}
+
+async function selectListening(voters: readonly Voter[]): Promise<Voter[]> {
+  const results = await Promise.all(voters.map(({ clientUrls }) => isListening(clientUrls)))
+  return voters.filter((_, i) => results[i])
 }
 
 async function isListening(urls: readonly string[]): Promise<boolean> {

@@ -1,7 +1,7 @@
 /**
  * Tries every listen address before the start touches the data directory, so that a mistyped or taken port founds no cluster.
  *
- * Scripts and probes take an open client or metrics port for a serving member, so a free one is not opened even for a moment.
+ * A port that opens and closes again would fail the clients that it has accepted, so a free client or metrics port is not opened for this check.
  */
 import { existsSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
@@ -9,17 +9,22 @@ import { dirname, resolve, sep } from 'node:path'
 import { listenForPeers } from '../../consensus/peer/peer-server.ts'
 import { canBind } from '../../platform/io/listen.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
-import { listenForClients } from '../../protocols/rpc/client-port.ts'
+import { Listener } from '../../protocols/rpc/listener.ts'
 import type { Config } from '../config/config.ts'
 import type { Url } from '../config/urls.ts'
 import { memberDirectory } from '../member/data-files.ts'
-import { toListenAddress } from './listeners.ts'
+import type { EarlyListeners } from './early-listeners.ts'
+import { selectFixedAddresses, toListenAddress } from './listen-addresses.ts'
 
 /**
  * @returns a function that releases the peer ports
  * @throws Error with the address and the remedy. No port is held then.
  */
-export async function reservePorts(config: Config, log: Logger): Promise<() => void> {
+export async function reservePorts(
+  config: Config,
+  log: Logger,
+  early: EarlyListeners | undefined,
+): Promise<() => void> {
   const {
     socketReusePort: reusePort,
     listenMetricsUrls,
@@ -28,7 +33,7 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
     listenClientUrls,
   } = config
   const peerPorts: Server[] = []
-  const clientPorts: Server[] = []
+  const clientPorts: Listener[] = []
   try {
     for (const { text } of selectUrls(config.listenPeerUrls, config))
       await listenForPeers(addServer(peerPorts), text, log)
@@ -36,9 +41,10 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
       selectUrls(each, config),
     )
     for (const url of urls) {
+      if (early?.has(url)) continue
       const mayOverlap = urls.some((other) => other !== url && other.port === url.port && mayShareAddress(url, other))
       if (url.path === '' && !mayOverlap && (await canBind(url))) continue
-      await listenForClients(addServer(clientPorts), toListenAddress(url), { log, reusePort })
+      clientPorts.push(await Listener.open(toListenAddress(url), { log, reusePort }))
     }
   } catch (error) {
     closeAll(peerPorts)
@@ -49,11 +55,10 @@ export async function reservePorts(config: Config, log: Logger): Promise<() => v
   return () => closeAll(peerPorts)
 }
 
-/** One flag may list an address with and without TLS. Port 0 is always free, and creating the data directory may create a socket's directory. */
+/** Creating the data directory may create a socket's directory. */
 function selectUrls(urls: readonly Url[], { dataDir }: Config): Url[] {
-  const byAddress = new Map(urls.map((url) => [`${url.host} ${url.port} ${url.path}`, url]))
-  return [...byAddress.values()].filter(({ port, path }) =>
-    path === '' ? port !== 0 : existsSync(dirname(path)) || !isCreatedWith(dataDir, dirname(path)),
+  return selectFixedAddresses(urls).filter(
+    ({ path }) => path === '' || existsSync(dirname(path)) || !isCreatedWith(dataDir, dirname(path)),
   )
 }
 
@@ -71,6 +76,6 @@ function addServer(servers: Server[]): Server {
   return server
 }
 
-function closeAll(servers: Server[]): void {
+function closeAll(servers: (Server | Listener)[]): void {
   for (const server of servers.splice(0)) server.close()
 }

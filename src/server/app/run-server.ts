@@ -17,6 +17,7 @@ import type { Host } from '../member/host.ts'
 import { ForceAlreadyUsed } from '../member/start/force-record.ts'
 import { checkPlatform } from './check-platform.ts'
 import { createContainerHealth, type PreparedMember } from './container-health.ts'
+import type { EarlyListeners } from './early-listeners.ts'
 import { memoryLimits } from './heap-limit.ts'
 import type { RunningComponent } from './process-context.ts'
 import { applyProfile, chooseProfile } from './runtime-profile.ts'
@@ -27,7 +28,7 @@ import { describeStart } from './start-status.ts'
 import { adviseOnLostData, logEngineVersion, logFailedStart, logStart, warnOfLowMemory } from './startup-log.ts'
 
 /** Runs the server until shutdown and returns the exit code. All errors have already been logged. */
-export async function runServer(config: Config, logger: Logger): Promise<number> {
+export async function runServer(config: Config, logger: Logger, earlyListeners: EarlyListeners): Promise<number> {
   logStart(config, logger)
   if (!checkPlatform(process.platform, logger)) return 1
   logEngineVersion(config, logger)
@@ -45,7 +46,7 @@ export async function runServer(config: Config, logger: Logger): Promise<number>
   let quarantine: Quarantine | undefined
   // --force-new-cluster applies only to the first run. Repeating it would remove the members that were added since.
   for (let current = config; ; current = { ...config, forceNewCluster: false }) {
-    const result = await runOnce(current, logger, shutdownSignals, quarantine, (member) => {
+    const result = await runOnce(current, logger, earlyListeners, shutdownSignals, quarantine, (member) => {
       prepared = member
     })
     prepared = undefined
@@ -61,6 +62,7 @@ type RunResult = { readonly code: number } | { readonly quarantine: Quarantine |
 async function runOnce(
   config: Config,
   logger: Logger,
+  earlyListeners: EarlyListeners,
   shutdownSignals: ShutdownSignals,
   quarantine: Quarantine | undefined,
   onMemberPrepared: (member: PreparedMember) => void,
@@ -84,7 +86,7 @@ async function runOnce(
   }
   try {
     const options = { config, logger, started, shutdown: shutdownSignals, quarantine, onAdmitted, onOpened, onPrepared }
-    const serving = start(options).then(() => {
+    const serving = start({ ...options, earlyListeners }).then(() => {
       served = true
     })
     await reportStart(Promise.race([serving, shutdownSignals.pending]), () => describeStart(prepared), logger)
@@ -93,6 +95,9 @@ async function runOnce(
     logFailedStart(config, logger, error)
     await orKill(stopAll(started, logger))
     return { code: exitCodeForError(error) }
+  } finally {
+    // A member that has not taken them by now is stopping.
+    earlyListeners.close()
   }
   let reason = await shutdownSignals.take()
   // If the member was removed but its pod is not terminating, the process starts over as if its volume were empty.

@@ -5,7 +5,7 @@
  *   prepare   opens the files without which the start would fail
  *   open      locks the data directory, and creates or opens the member. Only this phase can found a cluster
  *   compare   meets the peers, which check the member's directory and its history, and waits for a quorum
- *   serve     opens the client ports
+ *   serve     opens the client ports, or takes over those that a restarting member has opened early
  *
  * Two kinds of member meet their peers during `open`: one whose state does not open, and one that was outvoted. Neither counts
  * as open before its peers have repaired or readmitted it, so that no later step touches or shows its data.
@@ -31,6 +31,7 @@ import { recordServedRelease } from '../member/start/old-release.ts'
 import { warnOfIgnoredJoin } from '../member/start/survey.ts'
 import { Activity, openAuditOutput } from './activity.ts'
 import type { PreparedMember } from './container-health.ts'
+import type { EarlyListeners } from './early-listeners.ts'
 import { openHandlers } from './handlers.ts'
 import { awaitsInitialAuth, enableInitialAuth } from './initial-auth.ts'
 import { warnOfOtherMembers } from './initial-cluster-warning.ts'
@@ -51,6 +52,8 @@ interface StartOptions {
   readonly logger: Logger
   readonly started: RunningComponent[]
   readonly shutdown: Pick<ShutdownSignals, 'add'>
+  /** The client ports that are open already. */
+  readonly earlyListeners?: EarlyListeners
   /** Set if an earlier run in this process found a reason why it cannot be a member. */
   readonly quarantine?: Quarantine | undefined
   /** Called when a controller has admitted this pod as a member. */
@@ -97,8 +100,8 @@ export async function start(startOptions: StartOptions): Promise<void> {
 }
 
 /** A first start keeps its peer ports, so that of two simultaneous starts on the same ports only one founds a cluster. */
-async function bind({ config, logger, started }: StartOptions): Promise<() => void> {
-  const release = await reservePorts(config, logger)
+async function bind({ config, logger, started, earlyListeners }: StartOptions): Promise<() => void> {
+  const release = await reservePorts(config, logger, earlyListeners)
   started.push({ name: 'the reserved ports', stop: async () => release() })
   if (config.managed || existsSync(memberDirectory(config.dataDir))) release()
   return release
@@ -143,7 +146,7 @@ async function open(startOptions: StartOptions, prepared: Prepared, releasePeerP
 
   const activity = new Activity(context, host, auditOutput)
   const handlers = await openHandlers(context, host, activity, () => listeners.servesClients)
-  const listeners: Listeners = new Listeners(context, handlers, host.memberId)
+  const listeners: Listeners = new Listeners(context, handlers, host.memberId, startOptions.earlyListeners)
   started.push({ name: 'the metrics listeners', stop: () => listeners.stopMetrics() })
   started.push({ name: clientListeners, stop: () => listeners.stopClients() })
   const served = { host, activity, handlers, listeners }
@@ -165,18 +168,18 @@ async function compare(startOptions: StartOptions, { options, host, handlers, li
   if (peerAddress !== undefined) embedding?.onPeerPort(host, peerAddress.port)
   const published = host.published.then(() => waiting.abort())
   const hasLostQuorum = await Promise.race([published, waitForLostQuorum(host, options, waiting.signal)])
-  if (hasLostQuorum && !awaitsInitialAuth({ config, host }) && !(config.managed && isHeld(host)))
-    await listeners.serveWithoutQuorum()
+  if (hasLostQuorum && !awaitsAccessSetup(config, host)) await listeners.serveWithoutQuorum()
   await host.published
 }
 
-async function serve({ config, logger, embedding }: StartOptions, opened: Opened): Promise<void> {
+async function serve({ config, logger, embedding, earlyListeners }: StartOptions, opened: Opened): Promise<void> {
   const { context, options, host, activity, listeners, signal } = opened
-  void recordServedRelease(options.files, memberDirectory(config.dataDir), logger) // never rejects
+  if (awaitsAccessSetup(config, host)) earlyListeners?.giveUp('waiting for the users to be set up')
   if (config.managed) await waitWhileHeld(host, options, signal)
   const recording = activity.recording('internal')
   await enableInitialAuth({ ...options, config, host, passwords: context.access.passwords, recording, signal })
   if (signal.aborted) return
+  void recordServedRelease(options.files, memberDirectory(config.dataDir), logger) // never rejects
   if (config.featureGates.InitialCorruptCheck)
     await runInitialCorruptCheck(host, logger).catch((error: unknown) => rethrowUnlessDamaged(host, error))
   const [clientAddress] = await listeners.serveClients()
@@ -184,6 +187,11 @@ async function serve({ config, logger, embedding }: StartOptions, opened: Opened
   if (listeners.servesClients) logger.info('grpc service status changed', { service: '', status: 'SERVING' })
   listeners.onCondition(host.condition)
   if (clientAddress !== undefined && 'port' in clientAddress) embedding?.onClientPort(clientAddress.port)
+}
+
+/** True while no client port may be open, because the initial password or the declared users are not in effect yet. */
+function awaitsAccessSetup(config: Config, host: Host): boolean {
+  return awaitsInitialAuth({ config, host }) || (config.managed && isHeld(host))
 }
 
 /** A wait for admission or for a repair can be long, so probes must report live but not ready in the meantime. */
@@ -207,7 +215,9 @@ async function openHost(startOptions: StartOptions, context: ProcessContext, opt
       if (condition.is('stateless') && condition.facts.damage?.mayPass) awaited = 'the state to become readable'
       else if (condition.is('stateless') && status.phase !== 'impossible') awaited = "a healthy peer's state"
       if (condition.is('abstaining') && host === undefined) awaited = "a majority with this member's history"
-      if (awaited) probes.open().catch(options.onFatal)
+      if (awaited === undefined) return
+      startOptions.earlyListeners?.giveUp(`waiting for ${awaited}`)
+      probes.open().catch(options.onFatal)
     },
   }
   const opening = config.managed ? awaitAdmission(startOptions, observed, stop.signal) : Host.open(observed)

@@ -33,7 +33,7 @@ export async function hasServedOnThisRelease(files: Files, member: string): Prom
   return (await files.stat(join(member, memberNames.servedRecord))) !== undefined
 }
 
-/** A failure is only logged, because the record matters only if a voter returns to an old release. */
+/** A failure is only logged, because without the record a start at worst waits for an old voter, or opens its client ports late. */
 export async function recordServedRelease(files: Files, member: string, logger: Logger): Promise<void> {
   const path = join(member, memberNames.servedRecord)
   try {
