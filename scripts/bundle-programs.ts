@@ -57,6 +57,8 @@ const programs: readonly Program[] = [
     commandTable: 'tools/keelsonctl/program.js',
   },
 ]
+/** The entry points that load a program's script. */
+const launchers = ['keelson', 'keelsonctl', 'kubectl-keelson']
 const threads: readonly Script[] = [
   { name: 'bulk-thread', entry: 'server/member/bulk/thread.js' },
   { name: 'import-thread', entry: 'tools/keelsonctl/transfer/import-thread.js' },
@@ -253,6 +255,17 @@ export async function bundlePrograms(root: string, { inlinesPackages = false } =
   const files: string[] = []
   for (const program of programs) files.push(...(await bundleProgram({ dist, build, inlinesPackages }, program)))
   writeFileSync(join(dist, 'programs/LICENSES.txt'), licensesOf(dist, files))
+  // Each launcher is replaced by one file, because Node.js needs about a millisecond for every ES module. The image's pass finds that done.
+  for (const name of inlinesPackages ? [] : launchers) {
+    await build({
+      entryPoints: [`./cli/${name}.js`],
+      outfile: `cli/${name}.js`,
+      allowOverwrite: true,
+      format: 'esm',
+      external: ['./run-*.js'],
+      plugins: [loadModules(dist, 'import.meta.url')],
+    })
+  }
   for (const { name, entry } of threads) {
     await build({
       entryPoints: [`./${entry}`],

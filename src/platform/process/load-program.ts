@@ -19,7 +19,6 @@ const { tmpdir } = requireBuiltin('node:os')
 const { join } = requireBuiltin('node:path')
 const { fileURLToPath } = requireBuiltin('node:url')
 const { debuglog } = requireBuiltin('node:util')
-const { cachedDataVersionTag } = requireBuiltin('node:v8')
 const { Script } = requireBuiltin('node:vm')
 
 /**
@@ -38,18 +37,23 @@ export interface LoadedProgram<Exports> {
 type ScriptFunction = (require: NodeJS.Require, path: string, load: LoadScript, sharedModules?: object) => unknown
 type LoadScript = (name: string, sharedModules?: object) => unknown
 
+interface Source {
+  readonly path: string
+  readonly text: string
+  readonly hash: number
+}
+
 interface CompiledScript {
   readonly script: vm.Script
   readonly hash: number
-  /** The cache that V8 has accepted, if any. */
-  readonly cachePath?: string
   readonly workloads: string[]
 }
 
 const debug = debuglog('keelson')
 /** Windows has no user IDs, and so gets no cache. */
 const uid = process.geteuid?.()
-const flagsTagAtStart = cachedDataVersionTag()
+/** Identifies V8's current flags. A run with a trained cache never needs that, and is spared loading the module. */
+const readFlagsTag = (): number => requireBuiltin('node:v8').cachedDataVersionTag()
 
 /** @param importModules loads the same program from its separate modules, which is slower */
 export async function loadProgram<Exports>(
@@ -69,13 +73,19 @@ export async function loadProgram<Exports>(
     const needsSourceMap = process.sourceMapsEnabled || process.env['NODE_V8_COVERAGE']
     if (needsSourceMap) return (require(path) as ScriptFunction)(require, path, load, sharedModules)
 
+    const source = readSource(path)
     const trainedPath = `${path}.cache`
-    // Each installation has its own caches, one for each set of V8 flags.
-    const userPath = directory && join(directory, `${scriptName}-${hashScript(path)}-${flagsTagAtStart}.cache`)
-    const compiled = compile(path, userPath === undefined ? [trainedPath] : [trainedPath, userPath])
-    if (isTraining) process.on('exit', () => saveTrainedCache(compiled, trainedPath))
-    if (userPath !== undefined && compiled.cachePath !== trainedPath)
-      savers.push((workload) => saveUserCache(compiled, userPath, workload))
+    let compiled = compileWithCache(source, trainedPath)
+    if (compiled === undefined && directory !== undefined) {
+      // Each installation has its own caches, one for each set of V8 flags.
+      const flagsTag = readFlagsTag()
+      const userPath = join(directory, `${scriptName}-${hashScript(path)}-${flagsTag}.cache`)
+      const own = compileWithCache(source, userPath) ?? compile(source)
+      savers.push((workload) => saveUserCache(own, userPath, flagsTag, workload))
+      compiled = own
+    }
+    compiled ??= compile(source)
+    if (isTraining) saveTrainedCacheAtExit(compiled, trainedPath)
     return (compiled.script.runInThisContext() as ScriptFunction)(require, path, load, sharedModules)
   }
   const saveCodeCache: SaveCodeCache = (workload) => {
@@ -93,36 +103,48 @@ function openUserDirectory(): string | undefined {
   return (chosen && openPrivateDirectory(chosen, uid)) || openPrivateDirectory(tmpdir(), uid)
 }
 
-/** Uses the first of the caches that V8 accepts. */
-function compile(path: string, cachePaths: readonly string[]): CompiledScript {
+function readSource(path: string): Source {
   const file = readFileSync(path)
-  const hash = hashScript(file)
   // Node.js keeps a large Latin-1 string outside the heap, where it does not raise the garbage collector's thresholds.
-  const source = file.toString(isAscii(file) ? 'latin1' : 'utf8')
-  for (const cachePath of cachePaths) {
-    const cache = uid === undefined ? undefined : readCodeCache(cachePath, hash, uid)
-    if (cache === undefined) continue
-    const script = new Script(source, { filename: path, cachedData: cache.data })
-    debug('V8 %s the code cache %s', script.cachedDataRejected ? 'rejected' : 'accepted', cachePath)
-    if (!script.cachedDataRejected) return { script, hash, cachePath, workloads: [...cache.workloads] }
-  }
+  return { path, text: file.toString(isAscii(file) ? 'latin1' : 'utf8'), hash: hashScript(file) }
+}
+
+/** Returns undefined unless the cache is valid, and V8 accepts it. */
+function compileWithCache({ path, text, hash }: Source, cachePath: string): CompiledScript | undefined {
+  const cache = uid === undefined ? undefined : readCodeCache(cachePath, hash, uid)
+  if (cache === undefined) return undefined
+  const script = new Script(text, { filename: path, cachedData: cache.data })
+  debug('V8 %s the code cache %s', script.cachedDataRejected ? 'rejected' : 'accepted', cachePath)
+  return script.cachedDataRejected ? undefined : { script, hash, workloads: [...cache.workloads] }
+}
+
+function compile({ path, text, hash }: Source): CompiledScript {
   debug('no usable code cache for %s', path)
-  return { script: new Script(source, { filename: path }), hash, workloads: [] }
+  return { script: new Script(text, { filename: path }), hash, workloads: [] }
 }
 
-function saveTrainedCache({ script, hash }: CompiledScript, path: string): void {
-  try {
-    if (cachedDataVersionTag() !== flagsTagAtStart) throw new Error('the program has changed a V8 flag')
-    writeCodeCache(path, hash, { data: script.createCachedData(), workloads: [] })
-  } catch (error) {
-    // An exception in a listener of `exit` would not change the exit code.
-    process.stderr.write(`cannot save ${path}: ${error}\n`)
-    process.exitCode = 1
-  }
+function saveTrainedCacheAtExit({ script, hash }: CompiledScript, path: string): void {
+  const flagsTag = readFlagsTag()
+  process.on('exit', () => {
+    try {
+      if (readFlagsTag() !== flagsTag) throw new Error('the program has changed a V8 flag')
+      writeCodeCache(path, hash, { data: script.createCachedData(), workloads: [] })
+    } catch (error) {
+      // An exception in a listener of `exit` would not change the exit code.
+      process.stderr.write(`cannot save ${path}: ${error}\n`)
+      process.exitCode = 1
+    }
+  })
 }
 
-function saveUserCache({ script, hash, workloads }: CompiledScript, path: string, workload: string): void {
-  if (workloads.includes(workload) || cachedDataVersionTag() !== flagsTagAtStart) return
+/** @param flagsTag the flags under which the script was compiled */
+function saveUserCache(
+  { script, hash, workloads }: CompiledScript,
+  path: string,
+  flagsTag: number,
+  workload: string,
+): void {
+  if (workloads.includes(workload) || readFlagsTag() !== flagsTag) return
   workloads.push(workload)
   try {
     writeCodeCache(path, hash, { data: script.createCachedData(), workloads })
