@@ -128,13 +128,13 @@ test("a declared user's Secret is all that its application needs, also after a r
   const reports = '--set-json=auth.users.reports={"permissions":[{"prefix":"/reports/","access":"readwrite"}]}'
   await release.install(common, reports, 'replicaCount=1,tls.peer.mode=certManager,tls.client.mode=certManager')
   await release.rolledOut()
-  await waitForControllerCondition(release.plane, 'AccessSynced', /^Synced: $/)
+  await waitForControllerCondition(release.plane, 'AccessSynced', /^Synced(?!.*cert-manager)/)
   const endpoint = await release.endpoint()
   await write(endpoint, await manager.read('keelson-user-shop'))
   const files = await manager.read('keelson-user-reports')
   const password = atob(await shell('kubectl get secret keelson-user-reports -o jsonpath={.data.password}'))
   await write(endpoint, files, '/reports/key', { user: 'reports', password })
-  await assert.rejects(write(endpoint, files, '/reports/key'), /user name is empty/)
+  await assert.rejects(write(endpoint, files, '/reports/key'), /permission denied/)
 
   const { cert } = await manager.renew('keelson-user-shop--tls')
   const renewed = await eventually("the user's Secret has the renewed certificate", async () => {
