@@ -178,6 +178,19 @@ test('time during which this process was paused does not count as peer silence',
   assert.ok(one.hasLogged('no data received for 1000 ms'))
 })
 
+test('a peer that has not started yet causes a warning only after ten seconds', { timeout }, async () => {
+  let nowMs = 0
+  const one = await TestMember.start({ id: 1n, clock: { ...realClock, monotonicMs: () => nowMs } })
+  const absent = await TestMember.start({ id: 2n })
+  await absent.transport.close()
+  one.transport.setPeer(2n, [absent.url])
+  const hasWarned = (): boolean => one.lines.some((line) => /"level":"warn".*failed to connect/.test(line))
+  await one.until(() => one.hasLogged('ECONNREFUSED'))
+  assert.equal(hasWarned(), false)
+  nowMs = 10_000
+  await one.until(hasWarned)
+})
+
 test('a rejected client that keeps sending is disconnected', { timeout }, async () => {
   const one = await TestMember.start({ id: 1n, limits: { connectMs: 100 } })
   const socket = connect({ host: '127.0.0.1', port: one.port })

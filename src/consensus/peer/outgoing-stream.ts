@@ -58,6 +58,8 @@ export interface DialFailure {
   readonly status: number
   /** The connection was refused: the host is up, but no process listens on the address. */
   readonly connectionRefused: boolean
+  /** The code of a system error, such as `ENOTFOUND`. */
+  readonly code?: string | undefined
 }
 
 export interface OutgoingStreamOptions {
@@ -208,8 +210,9 @@ export class OutgoingStream {
       }),
     )
     request.on('error', (error) => {
-      const connectionRefused = errorCode(error) === 'ECONNREFUSED'
-      if (this.#state === state) this.#fail(state, { reason: describeError(error), status: 0, connectionRefused })
+      const code = errorCode(error)
+      const failure = { reason: describeError(error), status: 0, connectionRefused: code === 'ECONNREFUSED', code }
+      if (this.#state === state) this.#fail(state, failure)
     })
     request.on('response', (response) => this.#onRejected(state, response))
     request.on('upgrade', (response, socket, head) => {

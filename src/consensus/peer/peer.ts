@@ -39,6 +39,10 @@ export interface PeerOptions {
 
 /** A full queue may drop thousands of messages per second. */
 const dropWarningIntervalMs = 5_000
+/** Members never start at the same moment, so a peer that is absent for this long is no reason for a warning. */
+const startGraceMs = 10_000
+/** A peer that is still starting has no DNS record, does not listen, or has only reserved its port. */
+const absenceCodes: ReadonlySet<string | undefined> = new Set(['ENOTFOUND', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'])
 
 export class Peer {
   readonly #options: PeerOptions
@@ -53,6 +57,8 @@ export class Peer {
   readonly #candidate: Record<StreamKind, Candidate | undefined> = { control: undefined, log: undefined }
   #activeSinceMs: number | undefined
   #lastFailure = ''
+  /** The first connection ends this period too. */
+  #graceUntilMs: number
   #nextDropWarningMs = 0
   #lossReportScheduled = false
   #closed = false
@@ -63,6 +69,7 @@ export class Peer {
     this.#options = options
     this.#urls = urls
     const { limits, clock, hasIncomingStream } = options
+    this.#graceUntilMs = clock.monotonicMs() + startGraceMs
     this.#learned = new LearnedAddress(() => clock.monotonicMs(), hasIncomingStream)
     const control = new SendQueue({ messagesMax: limits.controlQueueMessages, bytesMax: limits.controlQueueBytes })
     const log = new SendQueue({ messagesMax: limits.logQueueMessages, bytesMax: limits.logQueueBytes })
@@ -220,16 +227,17 @@ export class Peer {
     const { log, stats, clock } = this.#options
     this.#lastFailure = ''
     if (kind === 'control') this.#refusedConnections = undefined
-    log.info('established TCP streaming connection with remote peer', {
+    log.debug('established TCP streaming connection with remote peer', {
       ...this.#logFields(),
       'stream-writer-type': kind,
       'learned-address': this.#candidate[kind]?.address,
     })
     if (this.#activeSinceMs !== undefined || !streamKinds.every((each) => this.#streams[each].isOpen)) return
     this.#activeSinceMs = clock.monotonicMs()
+    this.#graceUntilMs = Number.NEGATIVE_INFINITY
     stats.active = true
     if (streamKinds.every((each) => this.#candidate[each] === undefined)) this.#learned.onReachedThroughDns()
-    log.info('peer became active', this.#logFields())
+    log.info('peer became active', { ...this.#logFields(), 'learned-address': this.#candidate.control?.address })
   }
 
   #onClosed(kind: StreamKind, reason: string): void {
@@ -245,8 +253,8 @@ export class Peer {
   }
 
   /** Logs a repeated failure only once, not on every attempt. */
-  #onFailed(kind: StreamKind, { reason, status, connectionRefused }: DialFailure): void {
-    const { log, onRemoved } = this.#options
+  #onFailed(kind: StreamKind, { reason, status, connectionRefused, code }: DialFailure): void {
+    const { log, clock, onRemoved } = this.#options
     const learned = this.#candidate[kind]
     this.#candidate[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
     if (this.#candidate[kind] === undefined) this.#urlIndex[kind]++
@@ -256,6 +264,8 @@ export class Peer {
       const { address } = learned
       log.debug('failed to connect to a learned address', { ...this.#logFields(), address, error: reason })
       if (connectionRefused || status === processMismatch.status) this.#learned.onAbsent(learned)
+    } else if (absenceCodes.has(code) && clock.monotonicMs() < this.#graceUntilMs) {
+      log.debug('failed to connect to remote peer', { ...this.#logFields(), error: reason })
     } else if (reason !== this.#lastFailure) {
       this.#lastFailure = reason
       log.warn('failed to connect to remote peer', {

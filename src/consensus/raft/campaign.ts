@@ -90,7 +90,7 @@ function count(core: Core, { responses }: Poll, response: Message): ReturnType<t
   if (!reject) recovery.onGrant(response)
   if (!responses.has(from)) responses.set(from, !reject)
   const outcome = pollOutcome(core.config.voters, responses)
-  core.logEvent('info', 'counted a vote', { from, granted: !reject, outcome })
+  core.logEvent('debug', 'counted a vote', { from, granted: !reject, outcome })
   return outcome
 }
 

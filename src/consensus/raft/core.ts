@@ -146,6 +146,7 @@ export class Core {
       this.#vote = noMember
       this.timer.onNewTerm()
     }
+    const previousRole = this.role
     this.#state = state
     // A pre-vote leaves no trace, because the leader may turn out to be alive.
     if (state.role !== 'preCandidate') {
@@ -156,7 +157,13 @@ export class Core {
     }
     if (this.leader !== noMember) this.timer.onLeaderSeen()
     const name = state.role === 'preCandidate' ? 'pre-candidate' : state.role
-    this.logEvent('info', `became ${name}`, state.role === 'follower' ? { leader: state.leader } : {})
+    // A member repeats its pre-vote while it waits for its peers, and follows nobody at each start and each election.
+    const isRoutine = state.role === previousRole && state.role !== 'candidate' && this.leader === noMember
+    this.logEvent(
+      isRoutine ? 'debug' : 'info',
+      `became ${name}`,
+      state.role === 'follower' ? { leader: state.leader } : {},
+    )
   }
 
   /** @param leader the leader of `term`, or 0n if unknown */
@@ -166,7 +173,7 @@ export class Core {
 
   configure(config: Configuration): void {
     this.#config = config
-    this.logEvent('info', 'switched to configuration', { voters: config.toConfState().voters.join(' ') })
+    this.logEvent('info', 'switched to configuration', { voters: config.toConfState().voters })
   }
 
   voteFor(candidate: MemberId): void {

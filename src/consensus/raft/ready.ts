@@ -127,7 +127,8 @@ export interface RaftConfig {
   readonly logEvent?: (level: LogLevel, message: string, fields: LogFields) => void
 }
 
-export type LogFields = Readonly<Record<string, number | bigint | string | boolean>>
+/** Every bigint is a member's id. */
+export type LogFields = Readonly<Record<string, number | bigint | readonly bigint[] | string | boolean>>
 
 /** A cheap status that allocates only one object. */
 export interface BasicStatus extends HardState, SoftState {

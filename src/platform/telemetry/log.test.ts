@@ -98,6 +98,16 @@ test('the level filters lower levels, applies to children, and can be changed', 
   assert.equal(child.enabled('debug'), true)
 })
 
+test("other members' IDs are followed by their names, also in the lines of a child", () => {
+  const { log, lines } = collect({})
+  const child = log.withMemberNames((id) => (id === 'c3' ? undefined : `name-${id}`)).child('c/d.ts')
+  child.info('x', { 'local-member-id': 'a1', 'remote-peer-id': 'b2', 'transferee-member-id': 'c3', 'cluster-id': 'd4' })
+  assert.match(
+    lines[0] ?? '',
+    /"local-member-id":"a1","remote-peer-id":"b2","remote-peer-name":"name-b2","transferee-member-id":"c3","cluster-id":"d4"}/,
+  )
+})
+
 test('identical lines are sampled after 100 per second, without affecting other lines', () => {
   let now = wallMs
   const { log, lines } = collect({ wallMs: () => now })

@@ -25,6 +25,18 @@ export type LogLineFields = { readonly [name: string]: unknown }
 /** As in etcd, this many identical lines (same level and message) per second are written, and then every hundredth. */
 const identicalLinesMax = 100
 
+/** Returns the name of the member that has this ID, given in hex, or undefined if the name is not known. */
+export type MemberNames = (id: string) => string | undefined
+
+/** The fields that hold another member's ID, such as `remote-peer-id`. */
+const peerIdField = /^(?!local-)(.*\b(?:peer|member))-id$/
+
+interface Scope {
+  readonly name?: string | undefined
+  readonly fields?: LogLineFields | undefined
+  readonly memberNames?: MemberNames | undefined
+}
+
 /** Shared by a logger and its children. */
 interface Target {
   readonly sink: LogSink
@@ -40,12 +52,14 @@ export class Logger {
   readonly #caller: string
   readonly #name: string | undefined
   readonly #fields: LogLineFields | undefined
+  readonly #memberNames: MemberNames | undefined
 
-  constructor(target: Target, caller: string, name?: string, fields?: LogLineFields) {
+  constructor(target: Target, caller: string, { name, fields, memberNames }: Scope = {}) {
     this.#target = target
     this.#caller = caller
     this.#name = name
     this.#fields = fields
+    this.#memberNames = memberNames
   }
 
   /** The lowest level that is written. It is shared with all children and may change at runtime. */
@@ -69,7 +83,16 @@ export class Logger {
    */
   child(caller: string, options: { readonly name?: string; readonly fields?: LogLineFields } = {}): Logger {
     const fields = options.fields === undefined ? this.#fields : { ...this.#fields, ...options.fields }
-    return new Logger(this.#target, caller, options.name ?? this.#name, fields)
+    return new Logger(this.#target, caller, {
+      name: options.name ?? this.#name,
+      fields,
+      memberNames: this.#memberNames,
+    })
+  }
+
+  /** Creates a logger that writes `remote-peer-name` after `remote-peer-id`, and likewise for other members' IDs. */
+  withMemberNames(memberNames: MemberNames): Logger {
+    return new Logger(this.#target, this.#caller, { name: this.#name, fields: this.#fields, memberNames })
   }
 
   debug(msg: string, fields?: LogLineFields): void {
@@ -106,11 +129,23 @@ export class Logger {
     if (rank[level] < rank[target.level]) return
     const wallMs = target.wallMs()
     if (level !== 'fatal' && !passesSampling(target, level, msg, wallMs)) return
-    const all = this.#fields === undefined ? fields : { ...this.#fields, ...fields }
+    const given = this.#fields === undefined ? fields : { ...this.#fields, ...fields }
+    const all =
+      given === undefined || this.#memberNames === undefined ? given : addMemberNames(given, this.#memberNames)
     const stack = rank[level] >= rank.error
     const line = target.format({ level, wallMs, caller: this.#caller, name: this.#name, msg, fields: all, stack })
     target.sink.write(redactText(line))
   }
+}
+
+function addMemberNames(fields: LogLineFields, nameOf: MemberNames): LogLineFields {
+  const named: Record<string, unknown> = {}
+  for (const [field, value] of Object.entries(fields)) {
+    named[field] = value
+    const subject = peerIdField.exec(field)?.[1]
+    if (subject !== undefined && typeof value === 'string') named[`${subject}-name`] = nameOf(value)
+  }
+  return named
 }
 
 /**

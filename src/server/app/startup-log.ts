@@ -1,4 +1,4 @@
-/** Startup log lines. They match etcd's, except that `--log-format=text` uses shorter ones. */
+/** Startup log lines. Their messages match etcd's, except that `--log-format=text` uses shorter ones. */
 import { resolve } from 'node:path'
 import { BrokenInvariant } from '../../base/assert.ts'
 import { formatBinarySize } from '../../base/format-size.ts'
@@ -10,7 +10,6 @@ import { readRocksDbVersion } from '../../storage/engine/rocksdb/loader.ts'
 import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
 import { urlStrings } from '../config/urls.ts'
-import { keelsonVersion } from '../config/version.ts'
 import {
   DataMissing,
   DirectoryLost,
@@ -29,16 +28,15 @@ import {
 } from '../member/repair/status.ts'
 import { MemoryBudget, type MemoryLimits, minimumMemoryBytes } from '../member/space/memory-budget.ts'
 
-/** Logs all settings. The text format shows only the main ones, and the full set at debug level. */
-export function logStart({ log: { format }, effective }: Config, logger: Logger): void {
-  const all = { 'keelson-version': keelsonVersion, ...effective }
-  if (format !== 'text') {
-    logger.info('starting an etcd server', all)
-    return
-  }
-  const { name, 'data-dir': dataDir } = effective
-  logger.info('starting an etcd server', { 'keelson-version': keelsonVersion, name, 'data-dir': dataDir })
-  logger.debug('effective settings', all)
+/**
+ * Logs the settings that were given, or only the main ones in the text format, and all settings at debug level.
+ * Operators who upgrade etcd search this line for `v2-deprecation`.
+ */
+export function logStart({ log: { format }, effective, givenFlags }: Config, logger: Logger): void {
+  const main = ['keelson-version', 'name', 'data-dir']
+  const shown = format === 'text' ? main : [...main, 'etcd-version', ...givenFlags, 'v2-deprecation']
+  logger.info('starting an etcd server', Object.fromEntries(shown.map((name) => [name, effective[name]])))
+  logger.debug('effective settings', effective)
 }
 
 /** Reports a module that does not load only at debug level, because opening the state then fails with the remedy. */

@@ -12,7 +12,7 @@ import { type CRaftConfig, cRaftConfig, usesFastPath } from './c-raft.ts'
 import { checkValues, type FlagSource, type Warn } from './check.ts'
 import { type FeatureGates, parseFeatureGates } from './feature-gates.ts'
 import type { FlagKind } from './flag-kinds.ts'
-import { flagNames, flags, type Values } from './flags.ts'
+import { type FlagName, flagNames, flags, type Values } from './flags.ts'
 import { followedUrls, type RemoteAccess, remoteAccess } from './follow.ts'
 import { formatInitialCluster, type InitialMember, parseInitialCluster } from './initial-cluster.ts'
 import { resolveLeaderPriority } from './leader-priority.ts'
@@ -149,8 +149,10 @@ export interface Config {
   readonly replacedIds: readonly string[]
   readonly terminationGraceMs: number
   readonly leaveTimeoutMs: number
-  /** All settings by flag name, for the log line `starting an etcd server`. */
+  /** All settings by flag name, for the log. */
   readonly effective: { readonly [key: string]: unknown }
+  /** The flags that the command line, the environment or the config file has set. */
+  readonly givenFlags: readonly FlagName[]
 }
 
 /** How a new cluster discovers its members. */
@@ -207,6 +209,7 @@ export function buildConfig(values: Values, given: FlagSource): { config: Config
     bcryptCost: values['bcrypt-cost'] < 4 || values['bcrypt-cost'] > 31 ? 10 : values['bcrypt-cost'],
     autoCompaction,
     effective: effective({ ...values, 'early-commit': earlyCommit }, initialCluster),
+    givenFlags: flagNames.filter((name) => given(name) !== undefined),
   }
   return { config, log: [...ignoredWarnings(values, given), ...warnings, ...compactionLog] }
 }

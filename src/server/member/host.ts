@@ -43,7 +43,8 @@ export class Host implements MemberPort {
   readonly #supervisor: Supervisor
   #stopping = false
 
-  private constructor(options: HostOptions, directory: LockedDataDirectory) {
+  private constructor(given: HostOptions, directory: LockedDataDirectory) {
+    const options = { ...given, logger: given.logger.withMemberNames((id) => this.#findMemberName(id)) }
     const { clock, logger, startBulkJob: start = startThread } = options
     const { files } = directory
     const { resources } = this
@@ -123,6 +124,11 @@ export class Host implements MemberPort {
   /** During a swap, the member that is being replaced. */
   get #latest(): Member | undefined {
     return this.#supervisor.view.latest
+  }
+
+  /** A member that was added has no name until it has started. */
+  #findMemberName(idHex: string): string | undefined {
+    return this.#latest?.machine.membership.members().find(({ id }) => hexId(id) === idHex)?.name || undefined
   }
 
   /**

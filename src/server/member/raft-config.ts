@@ -24,6 +24,7 @@ export function raftConfig(
   { memberId, raftLog, machine, peers, memoryBudget }: CoreParts,
 ): RaftConfig {
   const { config, entropy, logger } = options
+  const nameOf = (id: bigint): string | undefined => machine.membership.member(id)?.name || undefined
   const raftLogger = logger.child('consensus/raft/core.ts', { name: 'raft' })
   return {
     id: memberId,
@@ -41,7 +42,7 @@ export function raftConfig(
     earlyCommit: config.earlyCommit && options.openRegions === undefined,
     fastPath: fastPathOptions(options, peers),
     random: (n) => entropy.below(n),
-    logEvent: (level, sentence, fields) => raftLogger[level](sentence, formatMemberIds(fields)),
+    logEvent: (level, sentence, fields) => raftLogger[level](sentence, formatMembers(fields, nameOf)),
   }
 }
 
@@ -54,9 +55,17 @@ function fastPathOptions({ config, openRegions }: StartOptions, peers: PeerLink)
   return { ...bounds, idOf: readProposalId, isNear: byDistance ? isNear : undefined }
 }
 
-/** Formats member ids in hex, as all other log lines do. */
-function formatMemberIds(fields: LogFields): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [name, typeof value === 'bigint' ? hexId(value) : value]),
-  )
+/** Formats member ids in hex, as all other log lines do, and adds the names of the other members. */
+function formatMembers(fields: LogFields, nameOf: (id: bigint) => string | undefined): Record<string, unknown> {
+  const formatted: Record<string, unknown> = {}
+  for (const [field, value] of Object.entries(fields)) {
+    if (typeof value === 'bigint') {
+      formatted[field] = hexId(value)
+      if (field !== 'id') formatted[`${field}-name`] = nameOf(value)
+    } else if (typeof value === 'object') {
+      formatted[field] = value.map((id) => hexId(id)).join(' ')
+      formatted[`${field}-names`] = value.map((id) => nameOf(id) ?? hexId(id)).join(' ')
+    } else formatted[field] = value
+  }
+  return formatted
 }

@@ -21,6 +21,22 @@ test('clients and authors', async (t) => {
   const metricsEndpoint = `127.0.0.1:${await freePorts(1)}`
   third.args = [...third.args, `--listen-metrics-urls=http://${metricsEndpoint}`]
   await cluster.startAll()
+
+  await t.test('the log of the start has no stream or vote, names the peers, and has no decimal ID', async () => {
+    const { running } = first
+    await running.waitForLine((line) => line.msg === 'peer became active' && line['remote-peer-name'] === second.name)
+    const { lines } = running
+    const find = (message: string) => lines.find(({ msg }) => msg === message)
+    assert.equal(find('starting an etcd server')?.['bcrypt-cost'], 4)
+    assert.equal(find('starting an etcd server')?.['max-txn-ops'], undefined)
+    assert.deepEqual(
+      String(find('switched to configuration')?.['voters-names']).split(' ').sort(),
+      cluster.members.map(({ name }) => name),
+    )
+    assert.doesNotMatch(running.transcript(), /established TCP streaming|counted a vote/)
+    for (const { idHex } of cluster.members) assert.ok(!running.transcript().includes(String(BigInt(`0x${idHex}`))))
+  })
+
   await enableTestAuth(first.endpoint)
   const connect = (endpoint: string, credentials: typeof annLogin): Client =>
     new Client({ endpoints: [endpoint], credentials, requestTimeoutMs: 60_000 })

@@ -43,7 +43,7 @@ export class OwnDirectory {
     const own = new OwnDirectory(parts, log, file)
     if (file === undefined) {
       await own.store()
-      parts.logger.info("stored this data directory's ID", { 'directory-id': own.id })
+      parts.logger.debug("stored this data directory's ID", { 'directory-id': own.id })
     }
     assert(own.#storedOriginId !== undefined, "a directory's ID is on disk before any peer sees it", own.id)
     return own

@@ -76,12 +76,12 @@ export class SpaceQuota {
     this.#options = options
   }
 
-  /** Logs the quota at startup, as etcd does. */
+  /** Logs the quota at startup, in etcd's words. */
   logQuota(): void {
     const { logger, quotaBytes } = this.#options
     const logFields = { 'quota-size-bytes': quotaBytes }
     if (quotaBytes <= 0) logger.info('disabled backend quota', logFields)
-    else if (quotaBytes === defaultQuotaBytes) logger.info('enabled backend quota with default value', logFields)
+    else if (quotaBytes === defaultQuotaBytes) logger.debug('enabled backend quota with default value', logFields)
     else logger.info('enabled backend quota', logFields)
   }
 
