@@ -74,13 +74,16 @@ export function load(evidence: Evidence): readonly Finding[] {
 }
 
 function describeHeavyClient({ client, members }: HeavyClient, seconds: number): Finding {
-  const shares = members.map(({ view, percent }) => `${percent} % of the load on ${getMemberDisplayName(view.member)}`)
-  const finding = `${client.id} causes ${shares.join(', ')}: ${describeWork(client, seconds)}`
+  const shares = [...Map.groupBy(members, ({ percent }) => percent)].map(
+    ([percent, equal]) =>
+      `${percent} % of the load on ${equal.map(({ view }) => getMemberDisplayName(view.member)).join(', ')}`,
+  )
+  const finding = `${client.id} causes ${shares.join(', and ')}: ${describeWork(client, seconds)}`
   const block = `keelsonctl clients disconnect ${quoteShellWord(client.id)} --block 10m`
   const isCause = members.some(({ view }) => isStrained(view))
   const advice =
-    `${isCause ? '' : 'if requests are slow, '}find that program's address with keelsonctl clients, and reduce its load. ` +
-    `To stop it now, run ${block}; its leases then expire`
+    `${isCause ? '' : 'if requests are slow, '}identify the program with keelsonctl clients, and reduce its load. ` +
+    `To stop it now, run ${block}; that stops all programs with this client ID, and their leases expire`
   return clusterFinding(check, isCause ? 'warning' : 'note', finding, advice)
 }
 

@@ -18,7 +18,7 @@ export interface KeyShare extends Pick<SampledKey, 'kind' | 'checksum'> {
 const depthMax = 3
 const prefixesMax = 5
 /** A prefix below the top level needs this share of a measure in repeated requests, or most of the measure. */
-const nestedShareMin = 0.1
+const nestedShareMin = 0.15
 const hotShareMin = 0.2
 /** The only key of a client that is almost idle is not hot. */
 const hotLoadMin = loadOf({ requests: 10, bytes: 0 })
