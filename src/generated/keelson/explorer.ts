@@ -5125,8 +5125,8 @@ export interface KeyChange {
    */
   readonly isLaterWrite: boolean
   /**
-   * Set by Preview: the revision that wrote the discarded value also deleted a key that the revert does not cover, and that is still
-   * missing. If that was a rename, the value remains under neither name.
+   * Set by Preview: the revision that wrote the discarded value also deleted a key that is still missing, and that the revert does
+   * not restore. If that was a rename, the value remains under neither name.
    */
   readonly isMoved: boolean
   /** The key's lease now, and after the edit. */

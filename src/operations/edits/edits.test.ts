@@ -75,6 +75,14 @@ test('a revert of the new name names the keys that would remain under neither na
   assert.doesNotMatch(await lossesOf(store, revert('v2/', revision)), /neither/)
 })
 
+test('the undo of a rename names the one key whose old name a later deletion keeps missing', async () => {
+  const store = await EditedStore.open(folder)
+  const { revision } = await store.edit(rename)
+  store.put('v1/b', 'later')
+  await store.delete('v1/b')
+  assert.match(await lossesOf(store, undo(revision)), /^This can leave 1 key under neither name.*: "v2\/b"\.$/)
+})
+
 test('a rename names the locks that it ends, and a copy the keys that will expire', async () => {
   const store = await EditedStore.open(folder)
   store.put('v1/lock/1', '', 1n)

@@ -8,6 +8,8 @@ import { escapeBytes } from '../key-files/bytes.ts'
 
 /** The keys of an ordinary transaction, by the default of --max-txn-ops. */
 export const txnKeysMax = 128
+/** The changes of a member's batch. Encoding its transaction and sending its preview block the event loop. */
+export const batchChangesMax = 10_000
 
 export const Action = { Create: 1, Update: 2, Delete: 3, Skip: 4 } as const
 

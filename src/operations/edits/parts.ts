@@ -2,13 +2,15 @@
  * Finds the revisions that may be other transactions of the same large edit.
  *
  * The store does not record which revisions belong together, so this is a guess, and the user decides. The transactions of an
- * edit follow each other closely, change different keys in the same way, and are large, except for the last one. Other clients
+ * edit follow each other closely, change different keys of one top-level folder in the same way, and are full, except for the last one. Other clients
  * may write in between.
  */
-import { txnKeysMax } from './model.ts'
+import { batchChangesMax, txnKeysMax } from './model.ts'
 
 export interface RevisionSummary {
   readonly revision: number
+  /** The deepest folder that contains all changed keys. */
+  readonly folder: string
   /** The first changed keys. */
   readonly keys: readonly string[]
   readonly count: number
@@ -32,15 +34,17 @@ export async function findParts<R extends RevisionSummary>(
   list: (side: 'before' | 'after', revision: number) => Promise<readonly R[]>,
 ): Promise<R[]> {
   // An import fills half of a request, and the keys take more room there than in the store.
-  const isLarge = ({ count, bytes }: R): boolean => count >= txnKeysMax || bytes >= requestBytesMax / 8
+  const isFull = ({ count, bytes }: R): boolean =>
+    count === txnKeysMax || count === batchChangesMax || bytes >= requestBytesMax / 8
   const mayContinue = (earlier: R, later: R): boolean =>
-    isLarge(earlier) &&
-    (later.count > 1 || isLarge(later)) &&
+    isFull(earlier) &&
+    (later.count > 1 || isFull(later)) &&
+    (isWithinTopFolder(earlier, later) || isWithinTopFolder(later, earlier)) &&
     kindOf(earlier) === kindOf(later) &&
     later.fromMs - earlier.toMs <= gapMsMax &&
     !earlier.keys.some((key) => later.keys.includes(key))
   const parts = [own]
-  if (own.count === 1 && !isLarge(own)) return parts
+  if (own.count === 1 && !isFull(own)) return parts
   for (const side of ['before', 'after'] as const) {
     for (let end = own, start: R | undefined; end !== start;) {
       start = end
@@ -52,6 +56,10 @@ export async function findParts<R extends RevisionSummary>(
     }
   }
   return parts.sort((a, b) => a.revision - b.revision)
+}
+
+function isWithinTopFolder(inner: RevisionSummary, outer: RevisionSummary): boolean {
+  return inner.folder.startsWith(/^\/?[^/]*/.exec(outer.folder)?.[0] ?? '')
 }
 
 function kindOf({ count, deletedCount }: RevisionSummary): 'puts' | 'deletes' | 'both' {

@@ -69,18 +69,21 @@ async function planRevert({ reader, plan, isPreview, onCovered }: Planning, reve
   const findRestoration = revert.undo
     ? selectUndoneWrites(reader, revert)
     : (slot: number): Restoration => ({ revision, isLaterWrite: reader.lastWriteOf(slot) > revision + 1 })
-  const isMove = createMoveCheck(reader, span)
+  const keepLaterWrites = revert.undo && !revert.overwriteLaterWrites
+  const isMove = createMoveCheck(reader, span, keepLaterWrites)
   const read = async ({ key, ...restoration }: Restoration & { readonly key: string }) => {
     const [now, old] = await Promise.all([reader.get(key), reader.get(key, restoration.revision)])
     const writes = isPreview && now !== undefined ? [now.createRevision, now.modRevision] : []
-    const moves = await Promise.all(writes.filter((each) => each > restoration.revision).map(isMove))
+    const moves = await Promise.all(
+      writes.filter((each) => each > restoration.revision).map((each) => isMove(key, each)),
+    )
     return { key, now, old, past: { isLaterWrite: restoration.isLaterWrite, isMoved: moves.includes(true) } }
   }
   const rules = {
     leaseExists: (id: bigint) => reader.state.leases.exists(id),
     dropEndedLeases: revert.dropEndedLeases,
     includeLeased: revert.includeLeased,
-    keepLaterWrites: revert.undo && !revert.overwriteLaterWrites,
+    keepLaterWrites,
   }
   for await (const slots of reader.slices(narrow(span, revert.from, ''))) {
     const written: (Restoration & { readonly key: string })[] = []
@@ -129,33 +132,47 @@ function selectUndoneWrites(
 }
 
 /**
- * Returns a function that tells whether a revision deleted a key that a revert of the span does not bring back.
+ * Returns a function that tells whether a revision moved a key from a name that a revert of the span does not bring back.
  *
- * For example, a revision renamed /v1/a to /v2/a. A revert of /v2/ deletes /v2/a, and does not recreate /v1/a. A key that the
- * caller may not read counts as missing, so that the result does not reveal whether the key exists.
+ * For example, a revision renamed /v1/a to /v2/a. A revert of /v2/ deletes /v2/a, and does not recreate /v1/a. A rename deletes the
+ * old name directly after its put. If no deletion follows the put, any deletion of the revision may be the old name.
  */
-function createMoveCheck(reader: KeyspaceReader, span: KeySpan): (revision: number) => Promise<boolean> {
+function createMoveCheck(
+  reader: KeyspaceReader,
+  span: KeySpan,
+  keepLaterWrites: boolean,
+): (key: string, revision: number) => Promise<boolean> {
   const { index } = reader
-  const staysMissing = (key: string): boolean => {
+  const staysMissing = (key: string, revision: number): boolean => {
+    // The result must not reveal whether a key exists that the caller may not read.
     if (reader.readablePartsOf({ from: key, to: `${key}\0` }).length === 0) return true
-    if (key >= span.from && (span.to === undefined || key < span.to)) return false
     const slot = index.find(key)
-    return slot < 0 || index.visibleRecordAt(slot, reader.revision) === notFound
+    if (slot >= 0 && index.visibleRecordAt(slot, reader.revision) !== notFound) return false
+    const isCovered = key >= span.from && (span.to === undefined || key < span.to)
+    return !isCovered || (keepLaterWrites && reader.lastWriteOf(slot) > revision)
   }
-  const check = async (revision: number): Promise<boolean> => {
+  const inspect = async (revision: number): Promise<(key: string) => boolean> => {
+    const byNewName = new Map<string, boolean>()
+    let isAnyMissing = false
+    let lastPut: string | undefined
     for (let sub = 0; sub < revisionWritesMax; sub++) {
       const write = await reader.readWrite(revision, sub)
       if (write === undefined) break
-      if (write.version === 0 && staysMissing(write.key)) return true
+      if (write.version === 0) {
+        const isMissing = staysMissing(write.key, revision)
+        isAnyMissing ||= isMissing
+        if (lastPut !== undefined) byNewName.set(lastPut, isMissing)
+      }
+      lastPut = write.version === 0 ? undefined : write.key
       if (sub % sliceKeys === sliceKeys - 1) await reader.pause()
     }
-    return false
+    return isAnyMissing ? (key) => byNewName.get(key) ?? true : () => false
   }
-  const results = new Map<number, Promise<boolean>>()
-  return (revision) => {
-    const result = results.get(revision) ?? check(revision)
-    results.set(revision, result)
-    return result
+  const inspections = new Map<number, Promise<(key: string) => boolean>>()
+  return async (key, revision) => {
+    const inspection = inspections.get(revision) ?? inspect(revision)
+    inspections.set(revision, inspection)
+    return (await inspection)(key)
   }
 }
 

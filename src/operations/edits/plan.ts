@@ -10,6 +10,7 @@ import { Code } from '../../rules/errors.ts'
 import { isLockKey } from '../../rules/lock-key.ts'
 import { excerpt } from '../../state/mvcc/explore/keyspace-reader.ts'
 import { emptyValue, type KeyValue } from '../../state/mvcc/types/key-value.ts'
+import { batchChangesMax } from './model.ts'
 
 type Content = Pick<KeyValue, 'value' | 'lease'>
 
@@ -42,8 +43,6 @@ function isHeld(now: Pick<Content, 'lease'> | undefined, old: Pick<Content, 'lea
   return now !== undefined && now.lease !== 0n && old?.lease !== 0n
 }
 
-/** Limits the changes of an edit, because encoding its transaction and sending its preview block the event loop. */
-const defaultChangesMax = 10_000
 /** Reserved for the log entry's overhead around the transaction. */
 const envelopeBytes = 256
 /** The number of unchanged bytes that a preview shows before the first difference. */
@@ -68,7 +67,7 @@ export class EditPlan {
   readonly showKey: (key: string) => string
 
   /** A change that does not fit fails the plan, unless the plan is `batched` and a later batch can hold the change. */
-  constructor(maxRequestBytes: number, { batched = false, changesMax = defaultChangesMax, namespaceBytes = 0 } = {}) {
+  constructor(maxRequestBytes: number, { batched = false, changesMax = batchChangesMax, namespaceBytes = 0 } = {}) {
     this.showKey = (key) => JSON.stringify(keyToBytes(key.slice(namespaceBytes, namespaceBytes + 200)).toString())
     this.#changesMax = changesMax
     this.#bytesMax = maxRequestBytes

@@ -41,12 +41,48 @@ export const lossSteps: Steps = {
     await client.leases.revoke(0xabn)
   },
 
-  async 'a rename in two transactions lists what stays behind, and is undone as a whole'({ tab, client }) {
+  async 'a folder that is written without a pause is copied and renamed at the first attempt'({ tab, client }) {
+    await write(client, Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`/busy/v1/${i}`, 'v'])))
+    await write(client, { '/busy/v1/hot': 'v' })
+    let isWriting = true
+    const keepWriting = async (): Promise<void> => {
+      while (isWriting) await client.kv.put('/busy/v1/hot', 'v')
+    }
+    const writer = keepWriting()
+    try {
+      await startMove(tab, 'Copy', '/busy/v1/', '/busy/copy/')
+      await tab.finish('Apply 101 changes')
+      await startMove(tab, 'Rename', '/busy/v1/', '/busy/v2/')
+      await tab.submit('Rename 101 keys', { Type: '/busy/v1/' })
+      await tab.sees(/Renamed 10[01] keys/)
+    } finally {
+      isWriting = false
+      await writer
+    }
+    await tab.page.reload()
+    const keys = Object.keys(await stored(client, '/busy/')).filter((key) => !key.endsWith('/hot'))
+    assert.deepEqual(
+      ['copy', 'v1', 'v2'].map((name) => keys.filter((key) => key.startsWith(name)).length),
+      [100, 0, 100],
+    )
+  },
+
+  async 'a rename in two transactions shows its progress, lists what stays behind, and is undone as a whole'({
+    tab,
+    client,
+  }) {
     for (const name of 'abc') await client.kv.put(`/parts/v1/${name}`, Buffer.alloc(600_000, name))
+    await tab.page.route('**/explorer/preview', async (route) => {
+      if (route.request().postDataJSON().rename.start) await tab.sees('Compared 2 keys so far')
+      await route.continue()
+    })
     await startMove(tab, 'Rename', '/parts/v1/', '/parts/v2/')
     await tab.sees('is applied as 2')
     await tab.page.route('**/explorer/apply', async (route) => {
-      if (route.request().postDataJSON().rename.start) await client.kv.put('/parts/v1/late', 'x')
+      if (route.request().postDataJSON().rename.start) {
+        await tab.sees('Written: 2 of 3 keys')
+        await client.kv.put('/parts/v1/late', 'x')
+      }
       await route.continue()
     })
     await tab.submit('Rename 3 keys', { Type: '/parts/v1/' })
@@ -61,7 +97,7 @@ export const lossSteps: Steps = {
     await tab.click('Undo', tab.row('/parts/v2/c'))
     await tab.sees('seems to be part 2 of 2')
     await tab.inspect('undo-part')
-    await tab.click('Undo all 2 parts instead')
+    await tab.click('Undo all parts instead')
     await tab.confirm('Apply 6 changes', '/parts/')
     assert.equal(Object.keys(await stored(client, '/parts/')).join(' '), 'v1/a v1/b v1/c v1/late')
     await client.kv.delete('/parts/', { prefix: true })

@@ -43,6 +43,7 @@ function summarize(change: ChangedRevision): Part {
   return {
     change,
     revision: int64ToNumber(change.revision),
+    folder: findFolder(change),
     keys: change.keys.map(({ key }) => decodeBase64(key)),
     count: int64ToNumber(change.count),
     deletedCount: int64ToNumber(change.deleted_count),
@@ -69,7 +70,7 @@ function listRevisions(parts: readonly Part[]): string {
 /** Restores all keys that the revisions changed, as far as the user may read them. The revisions between them stay. */
 function planUndo(parts: readonly Part[], more?: ComponentChildren): Plan {
   const [first = 0, ...alsoUndo] = parts.map(({ revision }) => revision)
-  const folder = parts.map(({ change }) => findFolder(change)).reduce(findCommonFolder)
+  const folder = parts.map((part) => part.folder).reduce(findCommonFolder)
   const unreadable = parts.filter(({ change }) => change.partial)
   const partial = unreadable.length > 0 && (
     <p>
@@ -103,7 +104,7 @@ export function Undo({ change }: { change: ChangedRevision }) {
           Revision {revision} seems to be part {parts.indexOf(own) + 1} of {parts.length} of one large edit, which took{' '}
           {listRevisions(parts)}. This undoes only that part.
         </p>
-        <Button onClick={undoAll}>Undo all {parts.length} parts instead</Button>
+        <Button onClick={undoAll}>Undo all parts instead</Button>
       </>
     )
     return planUndo([own], otherParts)
