@@ -6,7 +6,7 @@ import { WatchRequest, type WatchResponseInit } from '../../../generated/etcdser
 import { WatchHub } from '../../../state/mvcc/watch/watch-hub.ts'
 import { reportedWatchersMax } from '../../../state/mvcc/watch/watch-stream.ts'
 import { watchHandlers } from '../services/watch.ts'
-import { earlyProgressMs, notificationsAtOnce, notificationsPerSecond } from './early-progress.ts'
+import { earlyProgressMs, notificationsAtOnce, notificationsPerSecond, slowdownMax } from './early-progress.ts'
 
 async function start() {
   const testStore = await TestStore.open()
@@ -114,7 +114,7 @@ test('a stream with many watchers gets only what it requests', async () => {
   assert.deepEqual(client.take(), [])
 })
 
-test('under a heavy write load, the streams share one rate limit evenly', async () => {
+test('under a heavy write load, the streams share one lowered rate limit evenly', async () => {
   const { timers, put, open } = await start()
   const clients = Array.from({ length: 10 }, () => open(pods))
   for (let ms = 0; ms < 1000; ms++) {
@@ -124,8 +124,9 @@ test('under a heavy write load, the streams share one rate limit evenly', async 
   }
   const counts = clients.map((client) => client.take().length)
   const total = counts.reduce((sum, count) => sum + count)
-  assert.ok(Math.abs(total - notificationsPerSecond - notificationsAtOnce) <= 2, `${total} notifications`)
-  assert.ok(Math.min(...counts) >= notificationsPerSecond / clients.length - 2, `${counts}`)
+  const perSecond = notificationsPerSecond / slowdownMax
+  assert.ok(Math.abs(total - perSecond - notificationsAtOnce) <= 3, `${total} notifications`)
+  assert.ok(Math.min(...counts) >= perSecond / clients.length, `${counts}`)
 })
 
 test('a stream that has waited for its turn gets the newest revision without a further write', async () => {

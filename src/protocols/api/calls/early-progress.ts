@@ -7,7 +7,8 @@
  * progress request, a stream's watchers with `progress_notify` hear of each new revision until the client can ask again.
  *
  * All streams of a member share one rate limit, and take turns. A stream that waits for its turn then gets only the newest
- * revision. The more resources are read under a heavy write load, the closer their wait comes to the client's own period.
+ * revision. The limit falls while several streams wait, because a heavy write load then outdates most notifications before
+ * a read needs them. The more resources are read under such a load, the closer their wait comes to the client's own period.
  *
  * Notifying a watcher when its resource's revision is read would need fewer messages. But it would depend on Kubernetes'
  * keys, and help only if the read and the watch are at the same member.
@@ -19,6 +20,8 @@ import type { Timer, Timers } from './service.ts'
 /** The API server's period, and a margin for its timer. */
 export const earlyProgressMs = 110
 export const notificationsPerSecond = 250
+/** The limit is divided by the number of streams that wait, up to this many. */
+export const slowdownMax = 4
 /** One write can notify the readers of this many resources at once. */
 export const notificationsAtOnce = 32
 
@@ -51,10 +54,11 @@ export class EarlyProgress {
     this.#pause = undefined
     const nowMs = this.#timers.nowMs()
     for (const stream of this.#due) {
+      const slowdown = Math.min(this.#due.size, slowdownMax)
       this.#due.delete(stream)
       if (nowMs > (this.#untilMs.get(stream) ?? 0)) continue
       const sent = stream.reportNewRevision?.(() => this.#enqueue(stream)) ?? 0
-      const pauseMs = this.#bucket.spend(sent, nowMs)
+      const pauseMs = this.#bucket.spend(sent * slowdown, nowMs)
       if (pauseMs > 0) {
         this.#pause = this.#timers.after(pauseMs, () => this.#serve())
         return
