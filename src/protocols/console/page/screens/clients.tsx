@@ -81,9 +81,13 @@ function Rates({ traffic = {}, seconds, prefixUrlOf }: RatesProps) {
       {total}
       {prefixes.map(({ prefix, ...work }) => (
         <small key={prefix}>
-          <a href={prefixUrlOf(decodeBase64(prefix))}>
-            {prefix ? <KeyText bytes={decodeBase64(prefix)} /> : 'no prefix'}
-          </a>{' '}
+          {prefix ? (
+            <a href={prefixUrlOf(decodeBase64(prefix))}>
+              <KeyText bytes={decodeBase64(prefix)} />
+            </a>
+          ) : (
+            '(no prefix)'
+          )}{' '}
           {formatWork(work, seconds)}
         </small>
       ))}
