@@ -116,6 +116,11 @@ export function invokeCallback(callback: () => unknown, report: (error: unknown)
   new Promise((resolve) => resolve(callback())).catch(report)
 }
 
+/** True if a callback has returned a promise, of any library or realm. */
+export function isThenable(result: unknown): result is PromiseLike<unknown> {
+  return typeof result === 'object' && result !== null && 'then' in result && typeof result.then === 'function'
+}
+
 /**
  * Repeats `step` with backoff until the signal aborts. Never rejects.
  * @param step calls `recovered` once it has succeeded, which resets the backoff

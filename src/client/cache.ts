@@ -2,7 +2,8 @@
 
 import { hasReason } from '../rules/errors.ts'
 import { checkArgument, must, type OptionRules } from './arguments.ts'
-import { AbortScope, type BackgroundOptions, createReporter, invokeCallback, repeatUntilAborted } from './background.ts'
+import { AbortScope, type BackgroundOptions, createReporter, repeatUntilAborted } from './background.ts'
+import { type CacheChange, ChangeQueue } from './change-queue.ts'
 import { WatchCanceled } from './errors.ts'
 import type { KeyValue } from './keys.ts'
 import type { Namespace } from './namespace.ts'
@@ -10,17 +11,12 @@ import { monitorRules, type OutageMonitor, type OutageOptions } from './outages.
 import { decodeJson, quoteKey } from './values.ts'
 import { toWatchEvents } from './watch.ts'
 
-export interface CacheChange {
-  readonly key: string
-  /** Undefined if the key was deleted. */
-  readonly value: string | undefined
-  /** Undefined if the key was created. */
-  readonly previous: string | undefined
-}
-
 export interface CacheOptions extends BackgroundOptions, OutageOptions {
-  /** Called for each value that changes after the initial load, once all changes of its revision are applied. */
-  readonly onChange?: ((change: CacheChange) => void) | undefined
+  /**
+   * Called for each value that changes after the initial load, once all changes of its revision are applied. If it returns
+   * a promise, the next call waits for that promise, while the cache itself stays current.
+   */
+  readonly onChange?: ((change: CacheChange) => unknown) | undefined
 }
 
 export const cacheRules: OptionRules<CacheOptions> = {
@@ -37,7 +33,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   readonly #client: Namespace
   readonly #prefix: string
   readonly #scope: AbortScope
-  readonly #onChange: CacheOptions['onChange']
+  readonly #changes: ChangeQueue | undefined
   readonly #report: (error: unknown) => void
   #values = new Map<string, string>()
   #revision = 0
@@ -48,8 +44,8 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     this.#client = client
     this.#prefix = prefix
     this.#scope = scope
-    this.#onChange = options.onChange
     this.#report = createReporter(`cache ${quoteKey(prefix)}`, options)
+    this.#changes = options.onChange && new ChangeQueue(options.onChange, this.#report, scope.signal)
   }
 
   /** Resolves once the keys are loaded. */
@@ -172,7 +168,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
         return change
       })
       this.#revision = watch.nextRevision - 1
-      for (const change of changes) this.#notify(change)
+      for (const change of changes) this.#changes?.add(change)
     }
   }
 
@@ -208,8 +204,10 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   async #reload(): Promise<void> {
     const before = this.#values
     await this.#load()
-    for (const [key, previous] of before) if (!this.#values.has(key)) this.#notify({ key, value: undefined, previous })
-    for (const [key, value] of this.#values) this.#notify({ key, value, previous: before.get(key) })
+    for (const [key, previous] of before) {
+      if (!this.#values.has(key)) this.#changes?.add({ key, value: undefined, previous })
+    }
+    for (const [key, value] of this.#values) this.#changes?.add({ key, value, previous: before.get(key) })
   }
 
   /** Replaces the contents in one step, so that readers never see a partial load. */
@@ -232,10 +230,5 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     }
     this.#values = values
     this.#revision = revision
-  }
-
-  #notify(change: CacheChange): void {
-    if (change.value === change.previous || this.#scope.signal.aborted) return
-    invokeCallback(() => this.#onChange?.(change), this.#report)
   }
 }

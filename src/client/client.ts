@@ -3,7 +3,8 @@
  *
  *   await using client = new Client({ endpoints: ['10.0.0.1:2379', '10.0.0.2:2379'] })
  *   await client.put('greeting', 'hello')
- *   for await (const { events } of client.watch('greeting')) …
+ *   await using watch = await client.watch('greeting').ready()
+ *   for await (const { events } of watch) …
  */
 
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
@@ -50,7 +51,7 @@ export class Client extends Namespace implements AsyncDisposable {
    * @throws TypeError if an endpoint or an option is invalid
    */
   constructor(options: ClientOptions | Transport) {
-    const transport = options instanceof Transport ? options : new Transport(options)
+    const transport = options instanceof Transport ? options : new Transport(options, { explainsErrors: true })
     super(transport, KeyPrefix.none)
     this.#transport = transport
     this.cluster = new Cluster(this.#transport)

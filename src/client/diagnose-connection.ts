@@ -25,8 +25,14 @@ const knownErrors: readonly { readonly pattern: RegExp; readonly reason: string 
   },
 ]
 
+export interface ConnectionProblem {
+  readonly reason: string
+  /** False if the reason only quotes the system's error, such as EHOSTUNREACH, which may pass by itself. */
+  readonly isKnown: boolean
+}
+
 /** @param secure true if the connection uses TLS */
-export async function diagnoseConnection(client: grpc.Client, secure: boolean): Promise<string | undefined> {
+export async function diagnoseConnection(client: grpc.Client, secure: boolean): Promise<ConnectionProblem | undefined> {
   const details = await new Promise<string>((resolve) => {
     const bytes = (given: Buffer): Buffer => given
     const options = { deadline: Date.now() + probeTimeoutMs }
@@ -42,9 +48,11 @@ export async function diagnoseConnection(client: grpc.Client, secure: boolean): 
   })
   const wasReached = details !== '' && !/ECONNREFUSED|ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(details)
   if (wasReached && (await isPeerPort(client.getChannel().getTarget(), secure))) {
-    return "this is a peer port: use the member's client port, which is 2379 by default"
+    return { reason: "this is a peer port: use the member's client port, which is 2379 by default", isKnown: true }
   }
-  return explainConnectError(details, secure)
+  const known = explainConnectError(details, secure)
+  const reason = known ?? /Last error: Error: (.+?)\.? (?:\(\d{4}-|Resolution note|$)/s.exec(`${details} `)?.[1]?.trim()
+  return reason === undefined ? undefined : { reason, isKnown: known !== undefined }
 }
 
 function explainConnectError(details: string, secure: boolean): string | undefined {

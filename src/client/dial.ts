@@ -4,7 +4,7 @@ import { errorMessage } from '../base/error-message.ts'
 import { waitForLookup } from '../platform/io/dns/grpc-resolver.ts'
 import { RequestError } from '../rules/errors.ts'
 import { abortable } from './background.ts'
-import { diagnoseConnection } from './diagnose-connection.ts'
+import { type ConnectionProblem, diagnoseConnection } from './diagnose-connection.ts'
 import { DialError } from './errors.ts'
 import type { Link } from './link.ts'
 import { countedWaitMsMax, pollMs } from './probe.ts'
@@ -65,35 +65,34 @@ export async function dial(
     const names = links.map(({ endpoint }) => endpoint).join(', ')
     const reasons = await diagnoseFailures(links)
     const text = `cannot connect to ${names} within ${Math.round(waitMs)} ms${formatReasons(reasons, links.length)}`
-    const cause = new DialError(text, reasons.length < links.length, { cause: error })
+    const cause = new DialError(text, reasons.filter(({ isKnown }) => isKnown).length < links.length, { cause: error })
     throw new RequestError('DeadlineExceeded', { cause })
   } finally {
     isDone = true
   }
 }
 
-interface Diagnosis {
+interface Diagnosis extends ConnectionProblem {
   readonly endpoint: string
-  readonly reason: string
 }
 
 /** Returns the reasons why the endpoints are unreachable, as far as they are known. */
 async function diagnoseFailures(links: readonly Link[]): Promise<Diagnosis[]> {
   const found = await Promise.all(
     links.map(async (link) => {
-      const reason = link.isClosed ? undefined : await diagnose(link)
-      return reason === undefined ? [] : [{ endpoint: link.endpoint, reason }]
+      const problem = link.isClosed ? undefined : await diagnose(link)
+      return problem === undefined ? [] : [{ endpoint: link.endpoint, ...problem }]
     }),
   )
   return found.flat()
 }
 
 /** Behind `resolveAddress`, a failure of the route would look like a server that closes connections. */
-async function diagnose({ grpc, address, resolveAddress }: Link): Promise<string | undefined> {
+async function diagnose({ grpc, address, resolveAddress }: Link): Promise<ConnectionProblem | undefined> {
   const routeProblem = resolveAddress?.().then(() => undefined, errorMessage)
   // A route that is still being set up has no error to report.
   const known = routeProblem && (await Promise.race([routeProblem, pause(pollMs, undefined)]))
-  return known ?? diagnoseConnection(grpc, address.secure)
+  return known === undefined ? diagnoseConnection(grpc, address.secure) : { reason: known, isKnown: true }
 }
 
 /** Returns a suffix for the error message. */

@@ -113,6 +113,9 @@ export function wasOutOfStreamIds(error: unknown): boolean {
   return error instanceof RpcError && error.message === outOfStreamIdsText
 }
 
+/** grpc-js's own texts for a timeout and a cancellation, with times and addresses. etcd's clients show a plain message. */
+const grpcJsStopDetails = /^(Deadline exceeded|Cancelled on client|Call cancelled|$)/
+
 /** Converts a gRPC error to a typed error. Other errors are returned unchanged. */
 export function callError(error: unknown): Error {
   if (!isServiceError(error)) return toError(error)
@@ -124,10 +127,11 @@ export function callError(error: unknown): Error {
       return new RequestError(detailed, { cause: error, detail: error.details.slice(start.length) })
   }
   const code = codeNames[error.code] === undefined ? Code.Unknown : (error.code as number as Code)
-  // grpc-js includes times and addresses in the messages for these two codes. etcd's clients show the plain message.
-  if (code === Code.DeadlineExceeded) return new RequestError('DeadlineExceeded', { cause: error })
-  if (code === Code.Canceled) return new RequestError('Canceled', { cause: error })
-  return new RpcError(code, error.details, { cause: error })
+  if (code !== Code.DeadlineExceeded && code !== Code.Canceled)
+    return new RpcError(code, error.details, { cause: error })
+  const stopped = new RequestError(code === Code.Canceled ? 'Canceled' : 'DeadlineExceeded', { cause: error })
+  if (!grpcJsStopDetails.test(error.details)) stopped.message = error.details
+  return stopped
 }
 
 /** Returns the status code of a call error, or undefined for other errors. */
@@ -146,7 +150,7 @@ export function isUnavailable(error: unknown): boolean {
   return codeOf(error) === Code.Unavailable
 }
 
-/** True if the error indicates an outage, so that the same call may succeed later. */
+/** True if the error indicates an outage, so that the same call may succeed later. A write may have been applied. */
 export function isTransient(error: unknown): boolean {
   const code = codeOf(error)
   return code === Code.Unavailable || code === Code.Internal || code === Code.DeadlineExceeded
@@ -187,6 +191,7 @@ export function isInterruption(error: unknown): boolean {
   return error instanceof RpcError && error.message.startsWith(interruptionPrefix)
 }
 
-function isServiceError(error: unknown): error is grpc.ServiceError {
+/** True for a status as grpc-js reports it, which is the cause of the typed error. */
+export function isServiceError(error: unknown): error is grpc.ServiceError {
   return error instanceof Error && 'code' in error && 'details' in error && typeof error.details === 'string'
 }

@@ -69,6 +69,8 @@ export async function waitUntilReady(transport: Transport, options: WaitOptions)
         throw error
       }
     })
+  } catch (error) {
+    throw transport.explain(error, ClusterService.methods.memberList, {}, options)
   } finally {
     timer?.cancel()
   }

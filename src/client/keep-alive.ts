@@ -13,9 +13,10 @@ import {
   LeaseService,
 } from '../generated/etcdserverpb/lease.ts'
 import { nodeTimerMsMax, realClock, sleep } from '../platform/io/clock.ts'
-import { hasReason, RequestError } from '../rules/errors.ts'
+import { hasReason, type Reason, RequestError } from '../rules/errors.ts'
 import { checkOptions, must, type OptionRules } from './arguments.ts'
 import { AbortScope, withDeadline } from './background.ts'
+import { captureCallers, messageWithCause } from './call-errors.ts'
 import { callError, isTransient } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { rejectedTokensMax } from './login.ts'
@@ -75,6 +76,8 @@ export class KeepAlive implements AsyncDisposable {
   #watchdog: NodeJS.Timeout | undefined
   #expiresAtMs = Number.POSITIVE_INFINITY
   #renewalTimeoutMs = renewalTimeoutMsMin
+  /** The error of the latest attempt, if that attempt has failed. */
+  #failure: unknown
 
   constructor(transport: Transport, id: bigint, options: KeepAliveOptions, grantedTtlSeconds?: number) {
     this.#transport = transport
@@ -119,6 +122,7 @@ export class KeepAlive implements AsyncDisposable {
           if (renewal.ttlSeconds <= 0) throw new RequestError('LeaseNotFound')
           attempt = 0
           rejectedTokens = 0
+          this.#failure = undefined
           const ttlMs = Math.min(renewal.ttlSeconds * 1000, nodeTimerMsMax)
           // The server may have reset the TTL as soon as the request was sent, so count the TTL from then. Counting
           // from the response could let a lock's holder continue after the next holder has started. Only the first
@@ -130,6 +134,7 @@ export class KeepAlive implements AsyncDisposable {
         }
       } catch (error) {
         if (signal.aborted) break
+        this.#failure = error
         if (!isTransient(error) && errorMessage(error) !== deposedLeaderText) {
           if (!this.#transport.forgetToken(error, opened) || ++rejectedTokens === rejectedTokensMax)
             this.#lost.abort(error)
@@ -171,22 +176,25 @@ export class KeepAlive implements AsyncDisposable {
   }
 
   #limitFirstRenewal(limitMs: number): void {
-    this.#watchdog = setTimeout(() => {
-      const cause = new Error(`no response to the first lease renewal for ${limitMs} ms`)
-      this.#lost.abort(new RequestError('DeadlineExceeded', { cause }))
-    }, limitMs)
+    const giveUp = () => this.#giveUp('DeadlineExceeded', `no response to the first lease renewal for ${limitMs} ms`)
+    this.#watchdog = setTimeout(giveUp, limitMs)
   }
 
   #resetWatchdog(ttlMs: number, elapsedMs = 0): void {
     this.#expiresAtMs = realClock.monotonicMs() + ttlMs - elapsedMs
     clearTimeout(this.#watchdog)
-    this.#watchdog = setTimeout(
-      () => {
-        const cause = new Error(`no response to lease renewals for ${ttlMs} ms`)
-        this.#lost.abort(new RequestError('LeaseNotFound', { cause }))
-      },
-      Math.max(0, ttlMs - elapsedMs),
-    )
+    const giveUp = () => this.#giveUp('LeaseNotFound', `no response to lease renewals for ${ttlMs} ms`)
+    this.#watchdog = setTimeout(giveUp, Math.max(0, ttlMs - elapsedMs))
+  }
+
+  /** No server has sent this error, so an application gets the reason with the client's own words. */
+  #giveUp(reason: Reason, silence: string): void {
+    const error = new RequestError(reason, { cause: new Error(silence) })
+    if (this.#transport.explainsErrors) {
+      const failure = this.#failure === undefined ? '' : `: ${messageWithCause(this.#failure)}`
+      error.message = `the lease ${this.#id.toString(16)} may have expired: ${silence}${failure}`
+    }
+    this.#lost.abort(captureCallers(error))
   }
 }
 

@@ -21,6 +21,7 @@ import { type CallOptions, callRules } from './options.ts'
 import { type MonitorOptions, monitorRules, type OutageMonitor } from './outages.ts'
 import { type RegisterOptions, Registration, registerRules } from './registration.ts'
 import { Session, type SessionOptions } from './session.ts'
+import { type TransactionWork, transact } from './transaction.ts'
 import type { Transport } from './transport.ts'
 import { type Updater, update } from './update.ts'
 import { decodeJson, decodeString, encodeJson } from './values.ts'
@@ -87,6 +88,17 @@ export class Namespace {
   }
 
   /**
+   * Runs `work`, applies its writes atomically, and returns its result. If another write changes one of its keys first,
+   * `work` is called again, so it must have no side effects. If `work` throws, nothing is written. `timeoutMs` applies to
+   * each request, and `signal` to the whole transaction.
+   * @throws an error for which `isTransient` is true if the writes may or may not have been applied
+   */
+  async transact<T>(work: TransactionWork<T>, options: CallOptions = {}): Promise<T> {
+    checkArgument('the function of a transaction', work, must.function)
+    return transact(this.kv, work, checkOptions('transact', options, callRules))
+  }
+
+  /**
    * Waits for a lock, runs `work`, releases the lock, and returns the result of `work`. The lock is not reentrant.
    * @throws SessionExpired if the lock was lost before `work` finished
    */
@@ -141,7 +153,7 @@ export class Namespace {
     return new Namespace(this.#transport, this.#prefix.extend(wireKey(prefix)))
   }
 
-  /** Watches a key or a range. Nothing is sent until the watch is iterated. */
+  /** Watches a key or a range. Nothing is sent until `ready` is called, or the watch is iterated. */
   watch(key: Bytes, options: WatchOptions = {}): Watch {
     return new Watch(this.#transport, key, options, this.#prefix)
   }

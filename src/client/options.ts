@@ -13,6 +13,7 @@ import {
   type Rule,
 } from './arguments.ts'
 import { parseEndpoint, type TlsOptions } from './endpoint.ts'
+import type { TraceApi, TraceContext } from './tracing.ts'
 
 export const defaultDialTimeoutMs = 2000
 
@@ -28,7 +29,7 @@ export interface ClientOptions {
    * certificate is still verified against the endpoint's host.
    */
   readonly resolveAddress?: ((address: HostPort) => Promise<HostPort | { readonly path: string }>) | undefined
-  /** A user and password, exchanged for a token that is renewed when it expires. */
+  /** A user and password, exchanged for a token that is renewed when it expires. Each login reads both properties again. */
   readonly credentials?: { readonly user: string; readonly password: string } | undefined
   /** A pre-issued token to send with each call, such as a signed JWT. */
   readonly token?: string | undefined
@@ -53,6 +54,8 @@ export interface ClientOptions {
    * and a stream that is not read buffers up to one window. Default 4 MiB.
    */
   readonly receiveWindowBytes?: number | undefined
+  /** `trace` from `@opentelemetry/api`. Each call inside a span then gets a span of its own, which members continue. */
+  readonly trace?: TraceApi | undefined
 }
 
 export interface CallOptions {
@@ -66,6 +69,8 @@ export interface CallOptions {
   readonly endpoint?: string | undefined
   /** Overrides the client's token, for callers that act on behalf of other users. */
   readonly token?: string | undefined
+  /** Sends these headers instead of the active span's, for callers that forward the calls of other programs. */
+  readonly traceContext?: TraceContext | undefined
   /** Bypasses the limit on in-flight calls. Used by proxies, whose callers must not wait for each other. */
   readonly atOnce?: boolean | undefined
   /** Fails immediately with `NoLeader` if the contacted member has no leader, instead of waiting for one. */
@@ -82,6 +87,11 @@ const windowRule: Rule = {
   accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 65_535 && value < 2 ** 31,
 }
 
+const traceRule: Rule = {
+  expected: "the export `trace` of '@opentelemetry/api' 1.2 or later",
+  accepts: (value) => must.object.accepts(value) && typeof value['getActiveSpan'] === 'function',
+}
+
 const clientRules: OptionRules<ClientOptions> = {
   endpoints: must.unchecked,
   tls: must.object,
@@ -96,6 +106,7 @@ const clientRules: OptionRules<ClientOptions> = {
   requestBytesMax: must.number,
   responseBytesMax: must.number,
   receiveWindowBytes: windowRule,
+  trace: traceRule,
 }
 
 const tlsRules: OptionRules<TlsOptions> = {
@@ -111,6 +122,7 @@ export const callRules: OptionRules<CallOptions> = {
   triesMax: must.number,
   endpoint: must.string,
   token: must.string,
+  traceContext: must.object,
   atOnce: must.boolean,
   requireLeader: must.boolean,
   idempotent: must.boolean,

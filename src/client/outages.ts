@@ -11,7 +11,7 @@
 import { errorMessage, toError } from '../base/error-message.ts'
 import { Code } from '../rules/errors.ts'
 import { must, type OptionRules } from './arguments.ts'
-import { AbortScope, createReporter, invokeCallback } from './background.ts'
+import { AbortScope, createReporter } from './background.ts'
 import type { Balancer } from './balancer.ts'
 import { DialError, RpcError } from './errors.ts'
 import { dataBytesMin } from './health.ts'
@@ -19,7 +19,7 @@ import { dataBytesMin } from './health.ts'
 export interface OutageOptions {
   /** Called once when the cluster has been unavailable for about six seconds, which is longer than a failover. */
   readonly onOutage?: ((error: Error) => void) | undefined
-  /** Called once at the end of each reported outage. */
+  /** Called once at the end of each reported outage. If either handler returns a promise, the other waits for it. */
   readonly onRecovery?: (() => void) | undefined
 }
 
@@ -110,6 +110,7 @@ export class OutageMonitor implements Disposable {
   #failure: Error | undefined
   #failedTicks = 0
   #isInOutage = false
+  #isHandlerRunning = false
 
   constructor(detector: OutageDetector, options: MonitorOptions, clientClosed: AbortSignal) {
     const { onOutage, onRecovery, onError, signal } = options
@@ -140,18 +141,31 @@ export class OutageMonitor implements Disposable {
   #update(clusterOutage: Error | undefined): void {
     const { onOutage, onRecovery } = this.#options
     if (this.#failure !== undefined) this.#failedTicks++
+    // A slow `onOutage` must not finish after `onRecovery`. A later tick reports the state at that time.
+    if (this.#isHandlerRunning) return
     if (this.#isInOutage) {
       if (clusterOutage !== undefined || this.#failure !== undefined) return
       this.#isInOutage = false
-      invokeCallback(() => onRecovery?.(), this.#report)
+      void this.#runHandler(() => onRecovery?.())
       return
     }
     // One tick later than the detector, which knows the cause better.
     const outage = clusterOutage ?? (this.#failedTicks > outageTicks ? this.#failure : undefined)
     if (outage === undefined) return
     this.#isInOutage = true
-    invokeCallback(() => onOutage?.(outage), this.#report)
+    void this.#runHandler(() => onOutage?.(outage))
     if (this.#options.onError !== undefined) this.#report(outage)
+  }
+
+  /** Never rejects. */
+  async #runHandler(handler: () => unknown): Promise<void> {
+    this.#isHandlerRunning = true
+    try {
+      await handler()
+    } catch (error) {
+      this.#report(error)
+    }
+    this.#isHandlerRunning = false
   }
 }
 

@@ -10,9 +10,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import * as grpc from '@grpc/grpc-js'
 import { AuthService } from '../generated/etcdserverpb/auth.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../generated/runtime/service.ts'
-import { hasReason, RequestError } from '../rules/errors.ts'
+import { Code, hasReason, RequestError } from '../rules/errors.ts'
 import { abortable, withDeadline } from './background.ts'
 import { Balancer } from './balancer.ts'
+import { copyForCaller } from './call-errors.ts'
 import { CallLimiter } from './call-limiter.ts'
 import {
   callError,
@@ -29,6 +30,7 @@ import { createMetadata, toWallClockMs } from './metadata.ts'
 import { type CallOptions, type ClientOptions, checkClientOptions, defaultDialTimeoutMs } from './options.ts'
 import { type MonitorOptions, OutageDetector, OutageMonitor } from './outages.ts'
 import { type Recovery, recoveryOf, retryDelayMs, wasRejectedWithoutLeader } from './retry.ts'
+import { CallSpan } from './tracing.ts'
 import { sendUnary } from './unary-call.ts'
 import { UsedAddresses } from './used-addresses.ts'
 
@@ -44,6 +46,11 @@ const defaultTimeoutMs = 5000
 const noDeadline = Number.POSITIVE_INFINITY
 
 export class Transport {
+  /**
+   * True for an application, whose errors name their call and cause. False for the programs that pass errors on, or print
+   * them as etcdctl does.
+   */
+  readonly explainsErrors: boolean
   readonly #options: ClientOptions
   readonly #closed = new AbortController()
   readonly #balancer: Balancer
@@ -56,8 +63,12 @@ export class Transport {
   #hasSucceeded = false
 
   /** @param failsOver false for an owner that monitors its one connection, and replaces the transport by itself */
-  constructor(options: ClientOptions, { failsOver = true, usedAddresses = new UsedAddresses() } = {}) {
+  constructor(
+    options: ClientOptions,
+    { failsOver = true, explainsErrors = false, usedAddresses = new UsedAddresses() } = {},
+  ) {
     checkClientOptions(options)
+    this.explainsErrors = explainsErrors
     this.#options = options
     this.#timeoutMs = options.requestTimeoutMs ?? defaultTimeoutMs
     this.#login = options.credentials === undefined || options.token !== undefined ? undefined : new Login()
@@ -105,16 +116,33 @@ export class Transport {
     request: RequestInitOf<M>,
     options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
-    if (this.#balancer.pick(options) === undefined) await this.connect(options)
-    const timeoutMs = options.timeoutMs ?? this.#timeoutMs
-    // A call without a timeout, such as waiting for a lock, bypasses the limiter so that it cannot block other calls.
-    if (timeoutMs === 0 || options.atOnce === true) return this.#send(method, request, options, timeoutMs)
-    const release = await this.#limiter.acquire(options.signal)
+    const span = CallSpan.start(this.#options.trace, method)
+    let release: (() => void) | undefined
     try {
-      return await this.#send(method, request, options, timeoutMs)
+      if (this.#balancer.pick(options) === undefined) await this.connect(options)
+      const timeoutMs = options.timeoutMs ?? this.#timeoutMs
+      // A call without a timeout, such as waiting for a lock, bypasses the limiter so that it cannot block other calls.
+      if (timeoutMs !== 0 && options.atOnce !== true) release = await this.#limiter.acquire(options.signal)
+      const response = await this.#send(method, request, options, timeoutMs, span)
+      span?.end()
+      return response
+    } catch (cause) {
+      const error = this.explain(cause, method, request, options)
+      span?.fail(error, options.signal?.aborted ? Code.Canceled : Code.Unknown)
+      throw error
     } finally {
-      release()
+      release?.()
     }
+  }
+
+  /** Returns the error to throw to the caller. The reason of the caller's own signal is never replaced. */
+  explain(
+    error: unknown,
+    method: MethodDefinition,
+    request: unknown,
+    { signal }: Pick<CallOptions, 'signal'>,
+  ): unknown {
+    return this.explainsErrors && error !== signal?.reason ? copyForCaller(error, method, request) : error
   }
 
   async #send<M extends MethodDefinition>(
@@ -122,6 +150,7 @@ export class Transport {
     request: RequestInitOf<M>,
     options: CallOptions,
     timeoutMs: number,
+    span?: CallSpan,
   ): Promise<ResponseOf<M>> {
     const { signal, endpoint, requireLeader } = options
     const startMs = performance.now()
@@ -135,9 +164,10 @@ export class Transport {
       // The signal may have aborted while the call waited, and its listener is not attached yet.
       signal?.throwIfAborted()
       const token = this.#tokenFor(method, options)
+      span?.setServer(link.address)
       try {
         const response = await sendUnary(link, method, request, {
-          metadata: createMetadata(requireLeader, token),
+          metadata: createMetadata(requireLeader, token, options.traceContext ?? span?.context),
           deadlineMs,
           signal,
           recovery: endpoint === undefined ? recovery : 'none',
@@ -199,6 +229,19 @@ export class Transport {
     options: CallOptions = {},
     { halfClose = true } = {},
   ): AsyncGenerator<ResponseOf<M>> {
+    try {
+      yield* this.#readWithRetries(method, request, options, halfClose)
+    } catch (error) {
+      throw this.explain(error, method, request, options)
+    }
+  }
+
+  async *#readWithRetries<M extends MethodDefinition>(
+    method: M,
+    request: RequestInitOf<M>,
+    options: CallOptions,
+    halfClose: boolean,
+  ): AsyncGenerator<ResponseOf<M>> {
     const { signal, timeoutMs, triesMax = Number.POSITIVE_INFINITY } = options
     const retryUntilMs = performance.now() + (timeoutMs || this.#timeoutMs || defaultTimeoutMs)
     let rejectedTokens = 0
@@ -258,13 +301,16 @@ export class Transport {
     options.signal?.throwIfAborted()
     const token = this.#tokenFor(method, options)
     const channel = link.grpc
-    const stream = open(channel, createMetadata(options.requireLeader, token), toWallClockMs(deadlineMs))
+    const span = CallSpan.start(this.#options.trace, method)
+    const metadata = createMetadata(options.requireLeader, token, options.traceContext ?? span?.context)
+    const stream = open(channel, metadata, toWallClockMs(deadlineMs))
+    if (span !== undefined) traceStream(link, stream, span)
     const recovery = options.endpoint === undefined ? recoveryOf(method) : 'none'
     trackStream(link, stream, recovery, endOfPatience(performance.now(), this.#timeoutMs))
     stream.once('status', (status: grpc.StatusObject) => {
       if (isOutOfStreamIds(status.details) && link.renew(channel)) return
       if (status.code !== grpc.status.UNAVAILABLE && status.code !== grpc.status.INTERNAL) return
-      this.#reportFailure(link, callError(Object.assign(new Error(status.details), status)))
+      this.#reportFailure(link, statusError(status))
     })
     return { link, stream, token }
   }
@@ -357,6 +403,19 @@ function trackStream(
     call.recovery = recovery
   })
   stream.once('status', () => link.calls.delete(call))
+}
+
+function traceStream(link: Link, stream: grpc.ClientReadableStream<unknown>, span: CallSpan): void {
+  span.setServer(link.address)
+  stream.once('status', (status: grpc.StatusObject) => {
+    // Canceling is the normal way to close a watch or a keep-alive.
+    if (status.code === grpc.status.OK || status.code === grpc.status.CANCELLED) span.end()
+    else span.fail(statusError(status))
+  })
+}
+
+function statusError(status: grpc.StatusObject): Error {
+  return callError(Object.assign(new Error(status.details), status))
 }
 
 function getCodecs<M extends MethodDefinition>(method: M) {

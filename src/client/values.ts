@@ -1,7 +1,7 @@
 /** Converts values to and from strings and JSON, and rejects a conversion that would lose data. */
 import { isUtf8 } from 'node:buffer'
 import { describeArgument } from './arguments.ts'
-import type { Bytes, KeyValue } from './keys.ts'
+import type { Bytes } from './keys.ts'
 
 /** Quotes a key for an error message. */
 export function quoteKey(key: Bytes): string {
@@ -9,7 +9,7 @@ export function quoteKey(key: Bytes): string {
 }
 
 /** @throws TypeError if the value is not UTF-8 */
-export function decodeString({ key, value }: KeyValue): string {
+export function decodeString({ key, value }: { readonly key: Bytes; readonly value: Buffer }): string {
   if (!isUtf8(value)) throw new TypeError(`the value of ${quoteKey(key)} is not UTF-8: read its bytes with kv.get`)
   return value.toString()
 }

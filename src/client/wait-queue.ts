@@ -7,6 +7,7 @@
  */
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { AbortScope, outlastOutage } from './background.ts'
+import { recaptureCallers } from './call-errors.ts'
 import { isTransient, isUnavailable, SessionExpired } from './errors.ts'
 import type { Header } from './header.ts'
 import { waitForEvent } from './key-events.ts'
@@ -169,8 +170,12 @@ export class QueueEntry {
   }
 
   /** Removes the session from the queue, at any position. */
-  leave(): Promise<Header> {
-    return this.#queueKey.release(this)
+  async leave(): Promise<Header> {
+    try {
+      return await this.#queueKey.release(this)
+    } catch (error) {
+      throw recaptureCallers(error)
+    }
   }
 
   /** Removes the session from the queue after an error, unless another call still needs the place. Never rejects. */

@@ -5,7 +5,7 @@ import { type Event, EventType } from '../generated/mvccpb/kv.ts'
 import { realClock, sleep } from '../platform/io/clock.ts'
 import { Code, errorTable, RequestError } from '../rules/errors.ts'
 import { checkOptions, must, type OptionRules, oneOf } from './arguments.ts'
-import { AbortScope, outlastOutage } from './background.ts'
+import { AbortScope, abortable, outlastOutage } from './background.ts'
 import { callError, codeOf, isInterruption, WatchCanceled } from './errors.ts'
 import { type Header, headerOrDefault } from './header.ts'
 import { KeyPrefix } from './key-prefix.ts'
@@ -72,12 +72,18 @@ export interface WireBatch {
   readonly events: readonly Event[]
 }
 
+/** A watch that has been started. `first` is the response to its creation. */
+interface Started {
+  readonly batches: AsyncGenerator<WireBatch>
+  readonly first: Promise<IteratorResult<WireBatch>>
+}
+
 type WatchStream = grpc.ClientDuplexStream<WatchRequestInit, WatchResponse>
 
 const filters = { puts: [FilterType.NOPUT], deletes: [FilterType.NODELETE] } as const
 
 /**
- * Can be iterated once with `for await`. Leaving the loop closes the watch.
+ * Starts with `ready`, or else with its loop. Can be iterated once with `for await`. Leaving the loop closes the watch.
  *
  * Throws `WatchCanceled` if the server cancels the watch, with `compactRevision` set if the start revision has been
  * compacted, and with the reason `FutureRevision` if the cluster has returned with a lower revision. Throws
@@ -94,7 +100,9 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   #nextRevision: number
   /** The highest revision that any member has reported. */
   #reachedRevision = 0
+  #started: Started | undefined
   #iterated = false
+  #onRetry: ((error: unknown) => void) | undefined
 
   constructor(transport: Transport, key: Bytes, options: WatchOptions, prefix = KeyPrefix.none) {
     this.#transport = transport
@@ -107,6 +115,23 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /** The first revision not yet delivered. Without a start revision it is 0 until the server's first response. */
   get nextRevision(): number {
     return this.#nextRevision
+  }
+
+  /**
+   * Starts the watch, and resolves once a member has created it. The loop then delivers every later write, however late it
+   * begins. Like the loop, this method waits through an outage.
+   * @param options `signal`: stops waiting, but does not close the watch
+   * @throws the error that the loop would throw, a signal's reason, or `Canceled` if the watch is closed first
+   */
+  async ready(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<this> {
+    const { signal } = checkOptions('watch.ready', options, { signal: must.signal })
+    try {
+      if ((await abortable(this.#start().first, signal)).done !== true) return this
+    } catch (error) {
+      throw this.#transport.explain(error, WatchService.methods.watch, this.#range, { signal })
+    }
+    this.#options.signal?.throwIfAborted()
+    throw new RequestError('Canceled', { detail: 'the watch was closed before its creation' })
   }
 
   /** Requests a progress notification. The server responds with an empty batch, unless it has events to send first. */
@@ -124,9 +149,13 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch> {
-    for await (const { header, created, events } of this.wire()) {
-      if (created && header.revision < this.#reachedRevision) await this.#checkNotRolledBack(this.#reachedRevision)
-      if (!created) yield { header, events: events.flatMap(toWatchEvents) }
+    try {
+      for await (const { header, created, events } of this.wire()) {
+        if (created && header.revision < this.#reachedRevision) await this.#checkNotRolledBack(this.#reachedRevision)
+        if (!created) yield { header, events: events.flatMap(toWatchEvents) }
+      }
+    } catch (error) {
+      throw this.#transport.explain(error, WatchService.methods.watch, this.#range, this.#options)
     }
   }
 
@@ -155,6 +184,28 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   async *wire(onRetry?: (error: unknown) => void): AsyncGenerator<WireBatch> {
     if (this.#iterated) throw new TypeError('a watch can be iterated only once')
     this.#iterated = true
+    this.#onRetry = onRetry
+    const { batches, first } = this.#start()
+    try {
+      const { done, value } = await first
+      if (done === true) return
+      yield value
+      yield* batches
+    } finally {
+      await batches.return(undefined)
+    }
+  }
+
+  #start(): Started {
+    if (this.#started === undefined) {
+      const batches = this.#follow()
+      this.#started = { batches, first: batches.next() }
+    }
+    return this.#started
+  }
+
+  /** Yields the batches of one stream after another. */
+  async *#follow(): AsyncGenerator<WireBatch> {
     const { signal, onOutage, onRecovery } = this.#options
     using scope = new AbortScope(signal, this.#closed.signal)
     const stopped = scope.signal
@@ -181,7 +232,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
           continue
         }
         outages.noteFailure(error)
-        onRetry?.(error)
+        this.#onRetry?.(error)
       } finally {
         this.#stream?.cancel()
         this.#stream = undefined
@@ -215,11 +266,15 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   async *#batches(stopped: AbortSignal): AsyncGenerator<WireBatch> {
     const stream = this.#stream
     if (stream === undefined) return
-    const cancel = () => stream.cancel()
+    using progress = new WatchProgress(() => stream.write({ requestUnion: { case: 'progressRequest', value: {} } }))
+    const cancel = (): void => {
+      stream.cancel()
+      // If the watch is closed between `ready` and its loop, this generator never resumes.
+      progress[Symbol.dispose]()
+    }
     using scope = new AbortScope(stopped, this.#transport.closed)
     if (scope.signal.aborted) cancel()
     else scope.signal.addEventListener('abort', cancel, { once: true })
-    using progress = new WatchProgress(() => stream.write({ requestUnion: { case: 'progressRequest', value: {} } }))
     this.#progress = progress
     try {
       let fragments: readonly Event[] = []

@@ -30,6 +30,11 @@ export type Code = (typeof Code)[keyof typeof Code]
 /** The name of each code, indexed by number, as used in `grpc_code` labels and in logs. */
 export const codeNames: readonly string[] = Object.keys(Code)
 
+/** The same names as OpenTelemetry spells them, such as `DEADLINE_EXCEEDED`. */
+export const statusNames: readonly string[] = codeNames.map((name) =>
+  name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').toUpperCase(),
+)
+
 export const errorTable = {
   EmptyKey: { code: Code.InvalidArgument, text: 'etcdserver: key is not provided' },
   KeyNotFound: { code: Code.InvalidArgument, text: 'etcdserver: key not found' },

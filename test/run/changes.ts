@@ -131,9 +131,10 @@ export const rows: readonly Row[] = [
   {
     paths: ['src/client/'],
     features: ['client', 'cli', 'backup', 'proxy', 'replica'],
-    tests: ['src/operations/', 'src/tools/'],
+    tests: ['src/operations/', 'src/tools/', 'test/conformance/typescript-client'],
   },
   { paths: ['src/testing/'], tests: ['test/e2e/client/test-server'] },
+  { paths: ['examples/work-queue/'], tests: ['test/e2e/client/work-queue'] },
 
   // keelsonctl
   { paths: ['src/tools/keelsonctl/'], features: ['cli'] },

@@ -3,6 +3,7 @@ import test from 'node:test'
 import { FakeCall, FakeStream } from '../../../test/support/fakes/api.ts'
 import { FakeServer, type MethodHandler, streamHandler, unaryHandler } from '../../../test/support/fakes/server.ts'
 import { trackConnections } from '../../../test/support/rpc/stream-ids.ts'
+import { RpcError } from '../../client/errors.ts'
 import { Transport } from '../../client/transport.ts'
 import { ClusterService, MemberListRequest, type MemberListResponse } from '../../generated/etcdserverpb/cluster.ts'
 import { KvService, PutRequest, RangeRequest } from '../../generated/etcdserverpb/kv.ts'
@@ -160,6 +161,45 @@ test('returns Unavailable when no member responds, so that clients try another p
   assert.equal(call.failure?.code, Code.Unavailable)
   assert.match(call.failure?.message ?? '', /^cannot connect to 127\.0\.0\.1:\d+/)
   await proxy[Symbol.asyncDispose]()
+})
+
+test("a member's error keeps its code and text, also if it is a timeout", async () => {
+  const errors = [
+    new RequestError('DeadlineExceeded'),
+    new RequestError('QuotaExceeded', { detail: 'a detail' }),
+    new RpcError(Code.Canceled, 'etcdserver: request canceled'),
+    new RpcError(Code.Aborted, 'an error of a later release'),
+  ]
+  let next: Error
+  await using proxy = await proxyOf(
+    unaryHandler(put, () => {
+      throw next
+    }),
+  )
+  for (const error of errors) {
+    next = error
+    const call = new FakeCall()
+    proxy.kv.put(PutRequest.create({ key }), call)
+    await call.answered
+    assert.deepEqual([call.failure?.code, call.failure?.message], [error.code, error.message])
+  }
+})
+
+test("a caller's trace continues at the member, without a header that gRPC cannot send", async () => {
+  const seen: unknown[] = []
+  await using proxy = await proxyOf(
+    unaryHandler(put, (_, metadata) => {
+      seen.push([...metadata.get('traceparent'), ...metadata.get('tracestate')])
+      return {}
+    }),
+  )
+  const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`
+  for (const tracestate of ['a=b', 'a=é']) {
+    const call = new FakeCall({ traceparent, tracestate })
+    proxy.kv.put(PutRequest.create({ key }), call)
+    await call.answered
+  }
+  assert.deepEqual(seen, [[traceparent, 'a=b'], [traceparent]])
 })
 
 test('a response stream waits for a slow client and closes when the member closes it', async () => {

@@ -1,7 +1,7 @@
 /** Forwards calls to a member with the caller's token and deadline, and returns the member's response. */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { callError, isInterruption, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
+import { callError, isInterruption, isServiceError, RpcError, wasOutOfStreamIds } from '../../client/errors.ts'
 import type { CallOptions } from '../../client/options.ts'
 import { recoveryOf } from '../../client/retry.ts'
 import type { Transport } from '../../client/transport.ts'
@@ -144,7 +144,9 @@ async function forwardStream(
 /** The options that a forwarded call inherits from the client's call. */
 export function inheritCallOptions(call: CallContext): CallOptions {
   const { deadlineMs } = call
+  const traceparent = call.metadata('traceparent')
   return {
+    traceContext: traceparent === undefined ? undefined : { traceparent, tracestate: call.metadata('tracestate') },
     token: call.metadata('token'),
     requireLeader: call.metadata('hasleader') === 'true',
     timeoutMs: deadlineMs === undefined ? 0 : Math.max(1, deadlineMs - performance.now()),
@@ -153,11 +155,13 @@ export function inheritCallOptions(call: CallContext): CallOptions {
 
 /**
  * Converts an error from a member into the error that the client sees. If no member is reachable, the result is
- * `Unavailable`, because another proxy may succeed. `DeadlineExceeded` is reserved for the client's own deadline.
+ * `Unavailable`, because another proxy may succeed. `DeadlineExceeded` is reserved for the client's own deadline, and
+ * for a member that has responded with it.
  */
 export function toClientError(error: unknown, { deadlineMs }: Pick<CallContext, 'deadlineMs'>): unknown {
   if (error instanceof RpcError) return failure(error.code, error.message)
-  const isLocalTimeout = error instanceof RequestError && error.reason === 'DeadlineExceeded'
+  const isLocalTimeout =
+    error instanceof RequestError && error.reason === 'DeadlineExceeded' && !isServiceError(error.cause)
   if (isLocalTimeout && (deadlineMs === undefined || deadlineMs > performance.now()) && error.cause instanceof Error) {
     return failure(Code.Unavailable, error.cause.message)
   }

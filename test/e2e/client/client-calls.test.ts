@@ -124,7 +124,10 @@ test('a lost lock aborts the signal, fails its comparison, and rejects the call'
     },
     { ttlSeconds },
   )
-  await assert.rejects(locked, SessionExpired)
+  await assert.rejects(
+    locked,
+    (error) => error instanceof SessionExpired && /client-calls\.test/.test(`${error.stack}`),
+  )
   assert.equal(stillHeld, false)
 })
 
@@ -207,6 +210,22 @@ test('a cache follows changes, and reloads after a compaction', async (t) => {
     { key: 'c/changed', value: '3', previous: '1' },
     { key: 'c/new', value: undefined, previous: '2' },
   ])
+})
+
+test('a slow onChange applies the latest value last, and does not delay the cache', async () => {
+  const slow = Promise.withResolvers<void>()
+  const applied: unknown[] = []
+  await using cache = await client.cache('s/', {
+    onChange: async ({ value }) => {
+      if (value === 'old') await slow.promise
+      applied.push(value)
+    },
+  })
+  for (const value of ['old', 'new']) await client.put('s/mode', value)
+  await until('the cache has the new value', () => cache.get('s/mode') === 'new')
+  slow.resolve()
+  await until('both values are applied', () => applied.length === 2)
+  assert.deepEqual(applied, ['old', 'new'])
 })
 
 test('an exception in onChange is reported and does not stop the cache', async () => {

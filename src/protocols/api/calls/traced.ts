@@ -6,7 +6,7 @@
  */
 
 import { toError } from '../../../base/error-message.ts'
-import { Code, codeNames } from '../../../rules/errors.ts'
+import { Code, statusNames } from '../../../rules/errors.ts'
 import { DelegatingCall } from './inner-call.ts'
 import type { Call } from './member-port.ts'
 import type { BidiStream, HostedMethod, HostedService, ResponseStream, UnaryCall } from './service.ts'
@@ -93,9 +93,6 @@ function codeOf(error: unknown): Code {
   if (typeof error !== 'object' || error === null || !('code' in error)) return Code.Unknown
   return typeof error.code === 'number' ? (error.code as Code) : Code.Unknown
 }
-
-/** Status names as OpenTelemetry spells them, such as `DEADLINE_EXCEEDED`. */
-const statusNames = codeNames.map((name) => name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').toUpperCase())
 
 /** Wraps the services so that each call gets a span. */
 export function tracedServices(services: readonly HostedService[], start: StartSpan): readonly HostedService[] {

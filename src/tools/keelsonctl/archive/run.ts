@@ -1,11 +1,11 @@
 import { parseTcpAddress } from '../../../base/address.ts'
-import { Client } from '../../../client/index.ts'
 import { storeFlags } from '../../../operations/backup/snapshot-store.ts'
 import { bulkWindowBytes } from '../../../operations/follower/connection.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { bool, duration, type FlagValues, text } from '../../../platform/command-line/flags.ts'
 import { RequestError } from '../../../rules/errors.ts'
 import { command } from '../shared/command.ts'
+import { createClient } from '../shared/create-client.ts'
 import { readRecipients, recipientFlag } from '../shared/encryption-flags.ts'
 import { applyEnvironmentFlags } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
@@ -69,7 +69,7 @@ ${archiveHelp}`,
     const logger = createLoggerTo(sink, { level: 'info', format: 'json', caller: 'operations/archive/archiver.ts' })
     const archive = await openArchive(flags.to, flags, session)
     const connection = { ...(await session.clientOptions()), receiveWindowBytes: bulkWindowBytes }
-    await using client = new Client(connection)
+    await using client = createClient(connection)
     using interrupt = new Interrupt({ once: true })
     interrupt.signal.addEventListener('abort', () =>
       logger.info('storing the last changes; a second signal exits immediately'),

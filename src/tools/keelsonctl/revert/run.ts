@@ -1,12 +1,12 @@
 /** Runs a revert from the cluster's history, or from the keys of an archive or a snapshot. The latter uses only etcd's API. */
 import { hexId } from '../../../base/bytes.ts'
-import { Client } from '../../../client/index.ts'
 import type { Revert } from '../../../operations/edits/model.ts'
 import { planFromKeys } from '../../../operations/edits/plan-from-keys.ts'
 import { type RevertContext, revertFromHistory, writePlan } from '../../../operations/edits/revert.ts'
 import { badArguments } from '../../../platform/command-line/failure.ts'
 import { memberPod } from '../../../platform/kubernetes/member-pod.ts'
 import type { KeyValue } from '../../../state/mvcc/types/key-value.ts'
+import { createClient } from '../shared/create-client.ts'
 import { connectCluster, openFrontend, warnOfLosses } from '../shared/edits.ts'
 import type { Json } from '../shared/json.ts'
 import type { Session } from '../shared/session.ts'
@@ -85,7 +85,7 @@ async function createContext(session: Session, prefix: string, flags: RevertFlag
     openFrontend: () => openFrontend(session, 'reverting', 'run the same command again, without --digest'),
     async connect(bytes) {
       const options = await session.clientOptions()
-      return new Client({ ...options, requestBytesMax: options.requestBytesMax ?? bytes })
+      return createClient({ ...options, requestBytesMax: options.requestBytesMax ?? bytes })
     },
     review(preview) {
       if (!flags['dry-run']) checkPreview(session, prefix, preview, flags)

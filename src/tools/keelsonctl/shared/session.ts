@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { type Readable, Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { errorMessage } from '../../../base/error-message.ts'
-import { Client, type ClientOptions, type TlsOptions } from '../../../client/index.ts'
+import type { Client, ClientOptions, TlsOptions } from '../../../client/index.ts'
 import type { MethodDefinition, RequestInitOf, ResponseOf } from '../../../generated/runtime/service.ts'
 import { discoverEndpoints } from '../../../platform/command-line/discovery.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
@@ -14,6 +14,7 @@ import { findPasswordProblem, passwordFileBytesMax } from '../../../platform/io/
 import { textLines } from '../../../platform/io/text-file.ts'
 import { type CommandPrefixes, formatCommandPrefixes, qualifyCommands } from '../kubernetes/advice.ts'
 import type { KubeNamespace } from '../kubernetes/namespace.ts'
+import { createClient } from './create-client.ts'
 import { type Deployment, findOwnMember } from './deployment.ts'
 import { type GlobalValues, readGlobalTls } from './global-flags.ts'
 import { formatJson, type Json } from './json.ts'
@@ -186,7 +187,7 @@ export class Session implements AsyncDisposable {
 
   /** Creates a client with its own connections. The caller must close it. */
   async connect(): Promise<Client> {
-    return new Client(await this.clientOptions())
+    return createClient(await this.clientOptions())
   }
 
   /** The options of a client for the given endpoints. */

@@ -7,10 +7,11 @@
 import { toError } from '../../../base/error-message.ts'
 import { AbortScope, abortable } from '../../../client/background.ts'
 import { codeOf, DialError, isTransient } from '../../../client/errors.ts'
-import { Client } from '../../../client/index.ts'
+import type { Client } from '../../../client/index.ts'
 import { MaintenanceService, type StatusResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { Code, hasReason } from '../../../rules/errors.ts'
+import { createClient } from '../shared/create-client.ts'
 import { httpGet } from '../shared/member-http.ts'
 import { logInForRescue } from '../shared/rescue-login.ts'
 import type { Session } from '../shared/session.ts'
@@ -53,7 +54,7 @@ export async function chooseMember(session: Session, signal: AbortSignal): Promi
   const options = await session.clientOptions()
   const candidates = [...new Set(await session.endpoints())].map((endpoint) => ({
     endpoint,
-    client: new Client({ ...options, endpoints: [endpoint] }),
+    client: createClient({ ...options, endpoints: [endpoint] }),
   }))
   let chosen: CheckedCandidate | undefined
   try {

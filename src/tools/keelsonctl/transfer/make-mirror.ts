@@ -1,10 +1,11 @@
 /** `make-mirror`: continuously replicates one cluster's keys to another. */
-import { Client, mirror } from '../../../client/index.ts'
+import { type Client, mirror } from '../../../client/index.ts'
 import { badArguments, Failure } from '../../../platform/command-line/failure.ts'
 import { bool, type FlagValues, integer, text } from '../../../platform/command-line/flags.ts'
 import { showProgress } from '../../../platform/command-line/progress.ts'
 import { singleArgument } from '../shared/arguments.ts'
 import { command } from '../shared/command.ts'
+import { createClient } from '../shared/create-client.ts'
 import { readTlsFiles } from '../shared/global-flags.ts'
 import { Interrupt } from '../shared/interrupt.ts'
 import type { Session } from '../shared/session.ts'
@@ -94,7 +95,7 @@ async function connect(
   flags: MirrorFlags,
   endpoint: string,
 ): Promise<{ readonly client: Client } & Disposable> {
-  const client = new Client({
+  const client = createClient({
     ...session.connection,
     endpoints: [endpoint],
     tls: readTlsFiles({

@@ -180,6 +180,27 @@ test('calls share one login each time the token expires, and so does an idle wat
   await batches.return(undefined)
 })
 
+test('each login reads the password again', limit, async () => {
+  let password = 'old'
+  await using server = await FakeServer.start(
+    unaryHandler(AuthService.methods.authenticate, (request) => ({ token: request.password })),
+    unaryHandler(KvService.methods.range, (_, metadata) => {
+      if (metadata.get('token')[0] !== password) throw new RequestError('InvalidAuthToken')
+      return {}
+    }),
+  )
+  const credentials = {
+    user: 'shop',
+    get password() {
+      return password
+    },
+  }
+  await using client = new Client({ endpoints: server.endpoint, credentials, ...patient })
+  await client.get('key')
+  password = 'new'
+  await assert.doesNotReject(client.get('key'))
+})
+
 test('call and stream take the exported method definitions', limit, async (t) => {
   const { client } = await start(t)
   assert.notEqual((await client.call(MaintenanceService.methods.status, {})).leader, 0n)
