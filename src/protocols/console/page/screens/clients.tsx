@@ -77,7 +77,7 @@ function Rates({ traffic = {}, seconds, prefixUrlOf }: RatesProps) {
   const { prefixes = [], hot_key: hot } = traffic
   const hotKey = decodeBase64(hot?.key)
   return (
-    <div>
+    <div class="rates">
       {total}
       {prefixes.map(({ prefix, ...work }) => (
         <small key={prefix}>
