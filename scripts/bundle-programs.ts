@@ -7,8 +7,8 @@
  * scripts of their own, because loading the server's twice would add a tenth to a start. A subprogram gets the modules that it has in
  * common with `keelson` from there, so a process has one instance of each module. It follows that a process may load only one subprogram.
  *
- * A run reads and checks a whole script, and without a cache V8 also parses it. Everything that the commands of `keelsonctl` import only
- * dynamically is therefore a subprogram too, which the common commands never load.
+ * A run reads and checks a whole script, and without a cache V8 also parses it. The rarer commands of `keelsonctl`, and everything else that it
+ * imports only dynamically, are therefore a subprogram too.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,10 +25,10 @@ interface Script {
 
 interface Program extends Script {
   readonly subprograms: readonly { readonly name: string; readonly entries: readonly string[] }[]
-  /** The name of the subprogram for everything that the program and its commands import only dynamically. */
+  /** The name of the subprogram for everything else that the program imports only dynamically. */
   readonly lazyPart?: string
-  /** The module that imports the program's commands on demand. They belong to the first script. */
-  readonly commandTable?: string
+  /** The modules that are imported dynamically, but that most runs need one of. They belong to the first script. */
+  readonly commonModules?: RegExp
 }
 
 interface BundleContext {
@@ -54,7 +54,7 @@ const programs: readonly Program[] = [
     entry: 'cli/run-keelsonctl.js',
     subprograms: [],
     lazyPart: 'keelsonctl-more',
-    commandTable: 'tools/keelsonctl/program.js',
+    commonModules: /^tools\/keelsonctl\/(keys\/|endpoint\/|cluster\/member\.|help\/help\.)/,
   },
 ]
 /** The entry points that load a program's script. */
@@ -154,10 +154,10 @@ function buildStub(keys: readonly string[], getters: string): string {
   return keys.map(exportOf).join('')
 }
 
-/** Returns the modules that a program evaluates at its start, and the other modules that those or its commands import dynamically. */
+/** Returns the modules that a program evaluates at its start, and the other modules that those or its common modules import dynamically. */
 async function traceImports(
   { build }: BundleContext,
-  { entry, commandTable }: Program,
+  { entry, commonModules }: Program,
 ): Promise<{ eager: Set<string>; lazyEntries: string[] }> {
   const options: Esbuild.BuildOptions = {
     entryPoints: [`./${entry}`],
@@ -176,8 +176,7 @@ async function traceImports(
     for (const file of files) for (const imported of importsOf(file, 'import-statement')) files.add(imported)
     return files
   }
-  const commands = commandTable === undefined ? [] : importsOf(commandTable, 'dynamic-import')
-  const common = withStaticImports([entry, ...commands])
+  const common = withStaticImports([entry, ...Object.keys(inputs).filter((file) => commonModules?.test(file))])
   const dynamic = new Set([...common].flatMap((file) => importsOf(file, 'dynamic-import')))
   return { eager: withStaticImports([entry]), lazyEntries: [...dynamic].filter((file) => !common.has(file)) }
 }
