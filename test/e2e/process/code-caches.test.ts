@@ -114,7 +114,7 @@ describe('the image', { skip: fullFormOnly }, () => {
   })
 
   test('a change of the script takes effect although it keeps the length', async (t) => {
-    change(t, script, (text) => text.replaceAll(' version: ', ' VERSION: '))
+    change(t, script, (text) => text.replaceAll('ctl version: ', 'ctl VERSION: '))
     const found = await runVersion([keelsonctl], imageEnvironment.keelsonctl)
     assert.deepEqual(found, ['keelsonctl VERSION', 'none keelsonctl'])
   })
