@@ -47,6 +47,6 @@ export function isCutOffFromLeader(view: MemberView, cluster: ClusterView): bool
   return leader !== undefined && (hasNeverStarted(view) || leader.links?.has(view.member.id) === true)
 }
 
-function hasNeverStarted({ member }: MemberView): boolean {
+export function hasNeverStarted({ member }: MemberView): boolean {
   return member.name === '' && member.clientUrls.length === 0
 }

@@ -31,6 +31,17 @@ const cases: readonly (readonly [string, string, Read, string, boolean])[] = [
   ['a minority responds, and the read fails', '+--', 'failed', 'critical critical critical', false],
 ]
 
+test('a member that was just added is to be started, not replaced', () => {
+  const cluster = clusterOf([{ name: 'm0' }, { name: 'm1', learner: true, down: true }], {
+    linearizableRead: 'succeeded',
+  })
+  const members = cluster.members.map((each) =>
+    each.member.isLearner ? { ...each, member: { ...each.member, name: '', clientUrls: [] } } : each,
+  )
+  const findings = quorum({ view: { ...cluster, members }, certificates: [], hashes: undefined, nowMs: 0 })
+  assert.match(findings.at(-1)?.advice ?? '', /^it was added, but has never started: start it with --join/)
+})
+
 for (const [name, picture, linearizableRead, severities, suggestsRemoval] of cases) {
   test(`quorum: ${name}`, () => {
     const members = [...picture].map((sign, i) => ({ name: `m${i}`, ...signs[sign] }))

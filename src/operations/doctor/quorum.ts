@@ -6,7 +6,7 @@ import { type ClusterView, getMemberDisplayName, type MemberView } from './clust
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
 import { adviseOnMismatch } from './history.ts'
-import { countVoters, getPresence, isCutOffFromLeader } from './presence.ts'
+import { countVoters, getPresence, hasNeverStarted, isCutOffFromLeader } from './presence.ts'
 import { judgeQuorum } from './quorum-verdict.ts'
 import { regionFindings, regionQuorum } from './region-quorum.ts'
 
@@ -85,11 +85,15 @@ function adviseOn(view: MemberView, cluster: ClusterView, hasQuorum: boolean): s
   const lost = `the leader cannot reach it: ${inspect}; if it is permanently lost`
   // On Kubernetes, the controller removes and adds members.
   if (view.member.peerUrls.some((url) => /\.svc[.:]/.test(url))) return `${lost}, see docs/runbooks.md#replace-a-member`
+  if (hasNeverStarted(view)) {
+    const start = "start it with --join and a healthy member's peer URL"
+    return `it was added, but has never started: ${start}; if it is not needed, run keelsonctl member remove ${hexId(view.member.id)}`
+  }
   // A new member joins the region of the member that it contacts, so no single URL is right for a multi-region cluster.
   const peer = cluster.regions === undefined ? cluster.members.find(({ status }) => status?.leader) : undefined
   const { id, name, peerUrls } = view.member
   const steps = describeReplacement({
-    name: name || 'NAME',
+    name,
     peerUrls,
     id: hexId(id),
     joinUrl: peer?.member.peerUrls[0],
