@@ -30,6 +30,8 @@ export function launch(): Promise<Browser> {
   return chromium.launch({ executablePath: chromiumPath, args: flags })
 }
 
+type Scheme = 'http' | 'https'
+
 export class Tab implements AsyncDisposable {
   readonly page: Page
   /** Uncaught errors, content security policy violations and cross-origin requests. */
@@ -37,8 +39,10 @@ export class Tab implements AsyncDisposable {
   /** `host:port` of the member that `go` navigates to. */
   endpoint: string
   readonly #browser: Browser
+  readonly #scheme: Scheme
 
-  private constructor(browser: Browser, page: Page, endpoint: string) {
+  private constructor(browser: Browser, page: Page, endpoint: string, scheme: Scheme) {
+    this.#scheme = scheme
     this.#browser = browser
     this.page = page
     this.endpoint = endpoint
@@ -47,14 +51,16 @@ export class Tab implements AsyncDisposable {
     page.on('console', (message) => /Content.Security.Policy/.test(message.text()) && this.faults.push(message.text()))
     page.on('request', (request) => {
       // After a change of `endpoint`, the open page polls its own member until the tab navigates.
-      const allowed = [`http://${this.endpoint}`, page.url()].map((url) => new URL(url).origin)
+      const allowed = [`${scheme}://${this.endpoint}`, page.url()].map((url) => new URL(url).origin)
       if (!allowed.includes(new URL(request.url()).origin)) this.faults.push(request.url())
     })
   }
 
-  static async open(endpoint: string): Promise<Tab> {
+  /** With `https`, the browser accepts the test's certificate, whose CA it does not know. */
+  static async open(endpoint: string, scheme: Scheme = 'http'): Promise<Tab> {
     const browser = await launch()
-    return new Tab(browser, await browser.newPage({ viewport: desktop }), endpoint)
+    const page = await browser.newPage({ viewport: desktop, ignoreHTTPSErrors: scheme === 'https' })
+    return new Tab(browser, page, endpoint, scheme)
   }
 
   get dialog(): Locator {
@@ -63,7 +69,7 @@ export class Tab implements AsyncDisposable {
 
   /** Navigates to the route after `#/`. */
   async go(address: string): Promise<void> {
-    await this.page.goto(`http://${this.endpoint}/ui/#/${address}`)
+    await this.page.goto(`${this.#scheme}://${this.endpoint}/ui/#/${address}`)
     await this.#evaluate('new Promise(requestAnimationFrame)')
   }
 

@@ -1624,12 +1624,15 @@ export interface ClientDisconnectRequest {
    * an earlier block, so 0 lifts it. A member forgets its blocks when it restarts. Health checks and this service are never blocked.
    */
   readonly blockSeconds: number
+  /** Leaves any block as it is, and ignores `block_seconds`. */
+  readonly keepBlock: boolean
 }
 
 /** To be encoded: what is missing has its default. */
 export interface ClientDisconnectRequestInit {
   readonly client?: string | undefined
   readonly blockSeconds?: number | undefined
+  readonly keepBlock?: boolean | undefined
 }
 
 export const ClientDisconnectRequest: Codec<ClientDisconnectRequest, ClientDisconnectRequestInit> = {
@@ -1670,6 +1673,9 @@ export function sizeClientDisconnectRequest(m: ClientDisconnectRequestInit): num
   if (m.blockSeconds !== undefined && m.blockSeconds !== 0) {
     bytes += 1 + sizeUint32(m.blockSeconds)
   }
+  if (m.keepBlock !== undefined && m.keepBlock) {
+    bytes += 1 + 1
+  }
   return bytes
 }
 
@@ -1683,14 +1689,19 @@ export function writeClientDisconnectRequest(m: ClientDisconnectRequestInit, buf
     buffer[at++] = 16
     at = writeUint32(buffer, at, m.blockSeconds)
   }
+  if (m.keepBlock !== undefined && m.keepBlock) {
+    buffer[at++] = 24
+    at = writeBool(buffer, at, m.keepBlock)
+  }
   return at
 }
 
-const fieldsOfClientDisconnectRequest: FieldNames = { 1: 'client', 2: 'block_seconds' }
+const fieldsOfClientDisconnectRequest: FieldNames = { 1: 'client', 2: 'block_seconds', 3: 'keep_block' }
 
 export function readClientDisconnectRequest(r: Reader): ClientDisconnectRequest {
   let client: string = ''
   let blockSeconds: number = 0
+  let keepBlock: boolean = false
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -1701,17 +1712,21 @@ export function readClientDisconnectRequest(r: Reader): ClientDisconnectRequest 
       case 16:
         blockSeconds = r.uint32()
         break
+      case 24:
+        keepBlock = r.bool()
+        break
       default:
         r.skip(tag, 'keelson.clients.ClientDisconnectRequest', fieldsOfClientDisconnectRequest)
     }
   }
-  return { client, blockSeconds }
+  return { client, blockSeconds, keepBlock }
 }
 
 export function createClientDisconnectRequest(init?: ClientDisconnectRequestInit): ClientDisconnectRequest {
   return {
     client: init?.client ?? '',
     blockSeconds: init?.blockSeconds ?? 0,
+    keepBlock: init?.keepBlock ?? false,
   }
 }
 
@@ -1719,6 +1734,7 @@ export function toJsonClientDisconnectRequest(m: ClientDisconnectRequestInit, _l
   const json: JsonObject = {}
   if (m.client !== undefined && m.client !== '') json['client'] = m.client
   if (m.blockSeconds !== undefined && m.blockSeconds !== 0) json['block_seconds'] = m.blockSeconds
+  if (m.keepBlock !== undefined && m.keepBlock) json['keep_block'] = m.keepBlock
   return json
 }
 
@@ -1731,6 +1747,7 @@ export function fromJsonClientDisconnectRequest(json: unknown, depth = 0): Clien
       pick(from, 'block_seconds', 'blockSeconds'),
       'keelson.clients.ClientDisconnectRequest.block_seconds',
     ),
+    keepBlock: fromBool(pick(from, 'keep_block', 'keepBlock'), 'keelson.clients.ClientDisconnectRequest.keep_block'),
   }
 }
 

@@ -3496,7 +3496,7 @@ export function fromJsonLockClaim(json: unknown, depth = 0): LockClaim {
 
 export interface LockQueue {
   readonly name: string
-  /** The first claim holds the lock. The others are waiting, in this order. */
+  /** The first claim holds the lock, unless `blocked_by` is set. The others are waiting, in this order. */
   readonly claims: readonly LockClaim[]
   /** The revision at which the first claim acquired the lock. If that is compacted, the revision that created the claim. */
   readonly acquiredRevision: number
@@ -3504,6 +3504,11 @@ export interface LockQueue {
   readonly acquiredMs: number
   /** How much earlier than `acquired_ms` it may have been. */
   readonly acquiredErrorMs: number
+  /**
+   * The oldest key below `name/` if it is older than the first claim, such as the claim of a lock whose name is below this one's.
+   * The first claim then waits too, and has not acquired the lock.
+   */
+  readonly blockedBy: string
 }
 
 /** To be encoded: what is missing has its default. */
@@ -3513,6 +3518,7 @@ export interface LockQueueInit {
   readonly acquiredRevision?: number | undefined
   readonly acquiredMs?: number | undefined
   readonly acquiredErrorMs?: number | undefined
+  readonly blockedBy?: string | undefined
 }
 
 export const LockQueue: Codec<LockQueue, LockQueueInit> = {
@@ -3564,6 +3570,9 @@ export function sizeLockQueue(m: LockQueueInit): number {
   if (m.acquiredErrorMs !== undefined && m.acquiredErrorMs !== 0) {
     bytes += 1 + sizeNumber(m.acquiredErrorMs)
   }
+  if (m.blockedBy !== undefined && m.blockedBy !== '') {
+    bytes += 1 + sizeLatin1(m.blockedBy)
+  }
   return bytes
 }
 
@@ -3592,6 +3601,10 @@ export function writeLockQueue(m: LockQueueInit, buffer: Buffer, start: number):
     buffer[at++] = 40
     at = writeNumber(buffer, at, m.acquiredErrorMs)
   }
+  if (m.blockedBy !== undefined && m.blockedBy !== '') {
+    buffer[at++] = 50
+    at = writeLatin1(buffer, at, m.blockedBy)
+  }
   return at
 }
 
@@ -3601,6 +3614,7 @@ const fieldsOfLockQueue: FieldNames = {
   3: 'acquired_revision',
   4: 'acquired_ms',
   5: 'acquired_error_ms',
+  6: 'blocked_by',
 }
 
 export function readLockQueue(r: Reader): LockQueue {
@@ -3609,6 +3623,7 @@ export function readLockQueue(r: Reader): LockQueue {
   let acquiredRevision: number = 0
   let acquiredMs: number = 0
   let acquiredErrorMs: number = 0
+  let blockedBy: string = ''
 
   while (r.position < r.end) {
     const tag = r.tag()
@@ -3631,11 +3646,14 @@ export function readLockQueue(r: Reader): LockQueue {
       case 40:
         acquiredErrorMs = r.int64Number()
         break
+      case 50:
+        blockedBy = r.latin1()
+        break
       default:
         r.skip(tag, 'keelson.explorer.LockQueue', fieldsOfLockQueue)
     }
   }
-  return { name, claims, acquiredRevision, acquiredMs, acquiredErrorMs }
+  return { name, claims, acquiredRevision, acquiredMs, acquiredErrorMs, blockedBy }
 }
 
 export function createLockQueue(init?: LockQueueInit): LockQueue {
@@ -3645,6 +3663,7 @@ export function createLockQueue(init?: LockQueueInit): LockQueue {
     acquiredRevision: init?.acquiredRevision ?? 0,
     acquiredMs: init?.acquiredMs ?? 0,
     acquiredErrorMs: init?.acquiredErrorMs ?? 0,
+    blockedBy: init?.blockedBy ?? '',
   }
 }
 
@@ -3657,6 +3676,7 @@ export function toJsonLockQueue(m: LockQueueInit, lists: ListsToJson = eagerList
     json['acquired_revision'] = String(m.acquiredRevision)
   if (m.acquiredMs !== undefined && m.acquiredMs !== 0) json['acquired_ms'] = String(m.acquiredMs)
   if (m.acquiredErrorMs !== undefined && m.acquiredErrorMs !== 0) json['acquired_error_ms'] = String(m.acquiredErrorMs)
+  if (m.blockedBy !== undefined && m.blockedBy !== '') json['blocked_by'] = latin1ToBase64(m.blockedBy)
   return json
 }
 
@@ -3677,6 +3697,7 @@ export function fromJsonLockQueue(json: unknown, depth = 0): LockQueue {
       pick(from, 'acquired_error_ms', 'acquiredErrorMs'),
       'keelson.explorer.LockQueue.acquired_error_ms',
     ),
+    blockedBy: fromBase64Latin1(pick(from, 'blocked_by', 'blockedBy'), 'keelson.explorer.LockQueue.blocked_by'),
   }
 }
 

@@ -12,6 +12,7 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const beyondAscii =
   /(?:[\xc2-\xdf]|\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf])[\x80-\xbf]|[\x80-\xff]/g
 const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffe\uffff]/gu
+const outerSpaces = /^\p{Zs}+|(?<!\p{Zs})\p{Zs}+$/gu
 /** The zero-width joiners are needed by emoji and by Persian and Indic scripts. */
 const allowedInText = '\n\t\u200c\u200d'
 
@@ -38,9 +39,13 @@ function escapeUnprintable(bytes: Bytes, kept: string): string {
     .replace(invisible, (character) => (kept.includes(character) ? character : escapeAll(encodeText(character))))
 }
 
-/** Escapes bytes so that `parseEscaped` restores them. The result is a single line unless `multiline` is set. */
+/**
+ * Escapes bytes so that `parseEscaped` restores them. Unless `multiline` is set, the result is a single line, in which
+ * the spaces at either end are escaped too.
+ */
 export function escapeBytes(bytes: Bytes, { multiline = false } = {}): string {
-  return escapeUnprintable(bytes.replace(/\\(?=x[0-9a-fA-F]{2})/g, escapeAll), multiline ? allowedInText : '')
+  const text = escapeUnprintable(bytes.replace(/\\(?=x[0-9a-fA-F]{2})/g, escapeAll), multiline ? allowedInText : '')
+  return multiline ? text : text.replace(outerSpaces, (spaces) => escapeAll(encodeText(spaces)))
 }
 
 /** Escapes a string that is already text, such as a user name. */

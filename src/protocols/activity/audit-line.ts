@@ -82,6 +82,7 @@ interface RequestFields {
   readonly version?: string
   readonly revision?: number
   readonly blockSeconds?: number
+  readonly keepBlock?: boolean
   readonly limits?: QuotaLimits
 }
 
@@ -111,7 +112,7 @@ function targetOf(path: string, request: RequestFields, response: ResponseFields
     version: request.version,
     revision: request.revision || undefined,
     client: request.client,
-    block_seconds: request.blockSeconds,
+    block_seconds: request.keepBlock ? undefined : request.blockSeconds,
     // A limit that the request omits is decoded as 0, which means no limit.
     limit_bytes: request.limits?.bytes || undefined,
     limit_keys: request.limits?.keys || undefined,

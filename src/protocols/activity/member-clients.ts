@@ -30,10 +30,10 @@ export class MemberClients {
 
   /** @param ownSocket the connection that must stay open for the response */
   clientDisconnect(
-    { client, blockSeconds }: ClientDisconnectRequest,
+    { client, blockSeconds, keepBlock }: ClientDisconnectRequest,
     ownSocket?: ClientSocket,
   ): ClientDisconnectResponse {
-    if (!this.#table.block(client, blockSeconds)) throw new RequestError('TooManyBlockedClients')
+    if (!keepBlock && !this.#table.block(client, blockSeconds)) throw new RequestError('TooManyBlockedClients')
     return ClientDisconnectResponse.create({ connections: this.#table.disconnect(client, ownSocket) })
   }
 

@@ -8,14 +8,14 @@ import { BrokenInvariant } from '../../base/assert.ts'
 import { hexId } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { Router } from '../../base/router.ts'
-import { PeerCallError } from '../../consensus/peer/peer-client.ts'
 import { sleep } from '../../platform/io/clock.ts'
-import { Code, type Reason, RequestError } from '../../rules/errors.ts'
+import { Code, errorTable, type Reason, RequestError } from '../../rules/errors.ts'
 import { getLag } from '../../state/cluster/replica-status.ts'
 import { probeKeyRead, recheckIdentity } from '../api/calls/authorization.ts'
-import { type Freshness, type RequiredPermission, toPromise } from '../api/calls/member-port.ts'
+import { type Freshness, type MemberInfo, type RequiredPermission, toPromise } from '../api/calls/member-port.ts'
 import { type RecordedRoute, recordDenial, recordRoute } from '../api/calls/recorded.ts'
 import { failure } from '../api/calls/service.ts'
+import { findReadableLeases } from '../api/explorer/readable-leases.ts'
 import type { RevisionTimes } from '../api/explorer/revision-times.ts'
 import { snapshotMessages } from '../api/services/maintenance.ts'
 import { createGateway, type Gateway, type GatewayOptions } from '../http/gateway.ts'
@@ -23,20 +23,24 @@ import { HttpCallContext } from '../http/http-call-context.ts'
 import { sendJson, sendMethodNotAllowed } from '../http/reply.ts'
 import { ClusterFeed } from './cluster-feed.ts'
 import { readStringFields } from './json-body.ts'
+import { runMemberAction } from './member-actions.ts'
 import type { MemberCalls, MemberPorts } from './member-calls.ts'
 import {
   type Heartbeat,
   type Logins,
   memberRemovedText,
   pageTokenHeader,
+  type ReadableLeases,
   type ReplicaHashes,
   routes,
   type Session,
+  type SnapshotCheck,
   type Timeline,
 } from './messages.ts'
 import { PendingRequests } from './pending-requests.ts'
 import { readOnlyError, readOnlyServices } from './read-only.ts'
 import { Sessions, type UserSession } from './sessions.ts'
+import { findSnapshotDoubt } from './snapshot-doubt.ts'
 import { attemptHeader, WriteAttempts } from './write-attempts.ts'
 
 export interface ApiOptions extends MemberPorts {
@@ -78,16 +82,20 @@ export class ConsoleApi {
   readonly #router = new Router<(response: ServerResponse, route: string, session?: UserSession) => Promise<void>>({
     [`${routes.gateway}*`]: (response, route, session) => this.#forward(route, response, session),
     [routes.cluster]: (response) => this.#streamCluster(response),
+    [routes.clusterNow]: (response, route) => this.#record(route, response, {}, () => this.#sendClusterNow(response)),
+    [routes.readableLeases]: (response, _, session) => this.#sendReadableLeases(response, session),
     [routes.timeline]: (response) => this.#sendTimeline(response),
     [routes.logins]: (response, route, session) =>
       this.#record(route, response, {}, () => this.#sendLogins(response, session)),
     [routes.quotaRejections]: (response, _, session) => this.#sendQuotaRejections(response, session),
+    [routes.snapshotCheck]: (response, route, session) =>
+      this.#record(route, response, {}, () => this.#checkSnapshot(response, session)),
     [routes.snapshot]: (response, route) => this.#record(route, response, {}, () => this.#sendSnapshot(response)),
     [routes.compareHashes]: (response, route) => this.#record(route, response, {}, () => this.#compareHashes(response)),
     [routes.moveLeader]: (response, route) =>
-      this.#runMemberAction(route, response, (id) => this.#calls.moveLeader(id)),
+      this.#runMemberAction(route, response, (member) => this.#moveLeader(member)),
     [routes.defragment]: (response, route) =>
-      this.#runMemberAction(route, response, (id) => this.#calls.defragment(id)),
+      this.#runMemberAction(route, response, (member) => this.#defragment(member)),
   })
 
   constructor(options: ApiOptions, calls: MemberCalls) {
@@ -261,6 +269,11 @@ export class ConsoleApi {
     }
   }
 
+  async #sendClusterNow(response: ServerResponse): Promise<void> {
+    await this.#require(response, 'admin')
+    sendJson(response, 200, JSON.stringify(await this.#feed.pollNow()))
+  }
+
   /** The other members reject a removed member's calls, so its polls would show all of them as unreachable. */
   #checkMembership(): void {
     if (this.#options.isRemoved()) throw failure(Code.FailedPrecondition, memberRemovedText)
@@ -273,7 +286,7 @@ export class ConsoleApi {
     await toPromise((finish) => host.linearizeWithWriteErrors(call, finish))
     const users = host.auth.users(call).map((name) => {
       const { passwordHash, isAdmin = false } = host.auth.findIdentity(name) ?? {}
-      return { name, hasPassword: Boolean(passwordHash?.length), isAdmin }
+      return { name, hasPassword: Boolean(passwordHash?.length), isAdmin, roles: host.auth.rolesOf(name, call) }
     })
     const result: Logins = { users, acceptsCertificates }
     sendJson(response, 200, JSON.stringify(result))
@@ -286,12 +299,32 @@ export class ConsoleApi {
     sendJson(response, 200, JSON.stringify(result))
   }
 
+  async #sendReadableLeases(response: ServerResponse, session: UserSession | undefined): Promise<void> {
+    const { host } = this.#options
+    await this.#requireUser(routes.readableLeases, response)
+    const { keys } = host
+    const reader = keys.openKeyspaceReader(new HttpCallContext(response.req, response, session?.token), () => {
+      if (response.closed) throw new RequestError('Canceled')
+      if (host.keys !== keys) throw new RequestError('Stopped')
+    })
+    const result: ReadableLeases = { ids: (await findReadableLeases(reader)).map(String) }
+    sendJson(response, 200, JSON.stringify(result))
+  }
+
   async #sendTimeline(response: ServerResponse): Promise<void> {
     const { host, clock, times } = this.#options
     await this.#requireUser(routes.timeline, response)
     const { revision, compactRevision } = host.summary()
     const oldestRevision = Math.max(1, compactRevision)
     const result: Timeline = { atMs: clock.wallMs(), revision, oldestRevision, marks: times.downsample() }
+    sendJson(response, 200, JSON.stringify(result))
+  }
+
+  async #checkSnapshot(response: ServerResponse, session: UserSession | undefined): Promise<void> {
+    const { host, memberName } = this.#options
+    await this.#require(response, 'admin')
+    const call = new HttpCallContext(response.req, response, session?.token)
+    const result: SnapshotCheck = { doubt: await findSnapshotDoubt(host, memberName, call) }
     sendJson(response, 200, JSON.stringify(result))
   }
 
@@ -321,7 +354,25 @@ export class ConsoleApi {
     sendJson(response, 200, JSON.stringify(result))
   }
 
-  async #runMemberAction(route: string, response: ServerResponse, act: (id: bigint) => Promise<void>): Promise<void> {
+  #defragment(member: MemberInfo): Promise<void> {
+    const calls = this.#calls
+    return runMemberAction({ calls, clock: this.#options.clock }, [member], () => calls.defragment(member.id))
+  }
+
+  #moveLeader(target: MemberInfo): Promise<void> {
+    const { host, clock } = this.#options
+    const calls = this.#calls
+    const leaderId = host.summary().leader
+    const leader = host.cluster.members().find(({ id }) => id === leaderId)
+    if (leader === undefined) throw failure(Code.FailedPrecondition, errorTable.NoLeader.text)
+    return runMemberAction({ calls, clock }, [target, leader], () => calls.moveLeader(leader.id, target.id))
+  }
+
+  async #runMemberAction(
+    route: string,
+    response: ServerResponse,
+    act: (member: MemberInfo) => Promise<void>,
+  ): Promise<void> {
     const request = { memberId: '' }
     await this.#record(route, response, request, async () => {
       if (this.#options.readOnly) throw readOnlyError
@@ -330,10 +381,7 @@ export class ConsoleApi {
       await this.#require(response, 'admin')
       const member = this.#options.host.cluster.members().find(({ id }) => hexId(id) === memberId)
       if (member === undefined) throw new RequestError('MemberNotFound')
-      await act(member.id).catch((error: unknown) => {
-        if (!(error instanceof PeerCallError)) throw error
-        throw failure(Code.Unavailable, `keelson: cannot reach the member from here; try keelsonctl: ${error.message}`)
-      })
+      await act(member)
     })
     sendJson(response, 200, '{}')
   }

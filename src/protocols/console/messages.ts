@@ -21,6 +21,10 @@ export const routes = {
   logout: 'api/logout',
   /** POST: a stream of `ClusterUpdate`, one immediately and then one every two seconds. */
   cluster: 'api/cluster',
+  /** POST: one `ClusterUpdate` without samples, from a poll that began after the request. */
+  clusterNow: 'api/cluster-now',
+  /** POST: `ReadableLeases`. */
+  readableLeases: 'api/readable-leases',
   /** POST: `Timeline`. */
   timeline: 'api/timeline',
   /** POST: `Logins`. */
@@ -32,6 +36,8 @@ export const routes = {
   defragment: 'api/defragment',
   /** POST: `ReplicaHashes`. Compares the data with that of the replication source or target cluster. */
   compareHashes: 'api/compare-hashes',
+  /** POST: `SnapshotCheck`. */
+  snapshotCheck: 'api/snapshot-check',
   /** GET: downloads a snapshot. Usable as a link. */
   snapshot: 'api/snapshot',
   /** POST: the JSON gateway, called as the session's user. Example: `api/v3/kv/range`. */
@@ -97,7 +103,12 @@ export interface Heartbeat extends Session {
 
 /** How each user can log in, which etcd's API does not reveal. */
 export interface Logins {
-  readonly users: readonly { readonly name: string; readonly hasPassword: boolean; readonly isAdmin: boolean }[]
+  readonly users: readonly {
+    readonly name: string
+    readonly hasPassword: boolean
+    readonly isAdmin: boolean
+    readonly roles?: readonly string[]
+  }[]
   /** True if this member identifies users by their client certificates. */
   readonly acceptsCertificates: boolean
 }
@@ -195,8 +206,8 @@ export interface MemberStatus {
   readonly memory?: { readonly residentBytes: number; readonly limitBytes: number } | undefined
   readonly term: number
   readonly revision: number
-  /** The cluster's commit index minus this member's applied index. */
-  readonly lag: number
+  /** The cluster's commit index minus this member's applied index. Unknown without a leader. */
+  readonly lag: number | undefined
   readonly dbSize: number
   readonly dbSizeInUse: number
   readonly dbSizeQuota: number
@@ -229,7 +240,7 @@ export interface ClusterMember {
   /** Absent if the member reported no status. `trouble` gives the reason. */
   readonly status?: MemberStatus
   readonly trouble: string
-  /** True if the leader confirms that no member reaches this one. */
+  /** True if the member has run before, and the leader confirms that no member reaches it. */
   readonly isReplaceable?: boolean
   /** Absent for a leader, while no leader responds, and under C-Raft. */
   readonly replication?: Replication | undefined
@@ -284,6 +295,23 @@ export interface ClusterFinding {
   readonly advice?: string
 }
 
+/** A member that was removed while it was down, and whose place is still empty. */
+export interface Replacement extends Pick<ClusterMember, 'id' | 'name' | 'peerUrls' | 'clientUrls'> {
+  readonly region?: string | undefined
+  /** The number of members once this replacement and all earlier ones have joined. */
+  readonly fullSize: number
+}
+
+export interface SnapshotCheck {
+  /** A clause that says why a snapshot of this member may lack acknowledged writes. */
+  readonly doubt?: string | undefined
+}
+
+export interface ReadableLeases {
+  /** The leases of the keys that the user may read. */
+  readonly ids: readonly Int64[]
+}
+
 export interface ClusterUpdate {
   readonly atMs: number
   readonly clusterId: string
@@ -294,6 +322,7 @@ export interface ClusterUpdate {
   /** The follower that is best fit to lead. */
   readonly successorId?: string | undefined
   readonly members: readonly ClusterMember[]
+  readonly replacements?: readonly Replacement[]
   /** Empty without `--enable-c-raft`. */
   readonly regions: readonly ClusterRegion[]
   /** Absent unless the cluster has a replication source, a target or a former source. */
@@ -439,6 +468,8 @@ export interface LockQueue {
   readonly name?: Base64
   /** One claim per contender. The first is the lock holder or leader, and the others wait in this order. */
   readonly claims: readonly LockClaim[]
+  /** An older key below the lock's name, such as a claim of a nested lock. While it exists, the first claim waits too. */
+  readonly blocked_by?: Base64
   /** When the first claim acquired the lock. */
   readonly acquired_revision: Int64
   readonly acquired_ms?: Int64

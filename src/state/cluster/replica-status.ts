@@ -1,4 +1,5 @@
 /** Values derived from a replica's status. The metrics, the console, `doctor` and `keelsonctl replica` share them. */
+import { formatTime } from '../../base/human-time.ts'
 import { ReplicaPhase, ReplicaPhaseName, type ReplicaStatus } from '../../generated/keelson/replica.ts'
 
 /** The role of the remote cluster, from this cluster's point of view. */
@@ -43,4 +44,15 @@ export function getLag(status: ReplicaStatus): { readonly ms: number; readonly r
 /** The number of revisions that the former source wrote after the promotion, and that this cluster lacks. */
 export function countLostRevisions({ guarding, remoteRevision, promotedRevision }: ReplicaStatus): number {
   return guarding ? Math.max(0, remoteRevision - promotedRevision) : 0
+}
+
+/** Returns why the cluster is not receiving its source's writes. Returns undefined for a working primary, and for a standby that only lags. */
+export function describeLostSource(status: ReplicaStatus): string | undefined {
+  if (status.fenced) return 'a standby has fenced this cluster, and may have taken its place'
+  if (getRemoteRole(status) !== 'source' || isRemoteReachable(status)) return undefined
+  const problem = status.blocked ? 'cannot copy from its source' : 'has lost its source'
+  const cause = status.error || 'its leader has had no contact yet'
+  const copied =
+    status.copiedTimeMs > 0 ? `, and its data is complete only up to ${formatTime(status.copiedTimeMs)}` : ''
+  return `this standby ${problem} (${cause})${copied}`
 }

@@ -61,7 +61,12 @@ export function explorerRewrites(namespace: string): [string, Rewrite][] {
       request: ({ prefix }) => ({ prefix: namespace + prefix }),
       response: (response) => ({
         ...response,
-        locks: response.locks.map((lock) => ({ ...lock, name: strip(lock.name), claims: lock.claims.map(stripKey) })),
+        locks: response.locks.map((lock) => ({
+          ...lock,
+          name: strip(lock.name),
+          blockedBy: strip(lock.blockedBy),
+          claims: lock.claims.map(stripKey),
+        })),
       }),
     }),
     rewriteEntry(preview, edit),

@@ -1,8 +1,8 @@
 /** Tells which member has opened each connection to one peer proxy. */
 import { parseCallerId } from '../../support/peer/caller.ts'
 import type { TcpProxy } from '../../support/peer/proxy.ts'
+import { findSocketOwners } from '../../support/peer/socket-owner.ts'
 import type { Cluster } from '../subjects.ts'
-import { findSocketOwners } from './socket-owner.ts'
 
 type Member = Cluster['members'][number]
 

@@ -61,7 +61,7 @@ export const accessSteps: Steps = {
       quotas: 'No prefix that you may read has a quota',
       [`watch//shop/?rev=${motdRevision}`]: 'Open until six',
       'watch/': 'what your roles allow',
-      'leases/': 'what your roles allow',
+      'leases/': 'Only the leases of keys that you may read',
       'locks/': '/shop/till',
       users: 'read the keys below /shop/',
       operate: 'm2',

@@ -12,7 +12,7 @@ export async function inspectBothSizes(tab: Tab, name: string): Promise<void> {
 }
 
 /** The member serves the next request to `path`, but the response is lost. With `staysDown`, so are later calls. */
-async function loseResponse({ page }: Tab, path: string, { staysDown = false } = {}): Promise<void> {
+export async function loseResponse({ page }: Tab, path: string, { staysDown = false } = {}): Promise<void> {
   await page.route(
     `**/api/v3/${path}`,
     async (route) => {

@@ -42,7 +42,7 @@ export const clusterSteps: Steps = {
       alarm: AlarmType.NOSPACE,
     })
     await tab.sees('NOSPACE', tab.page.getByRole('region', { name: 'Findings' }))
-    await tab.go('operate')
+    await tab.page.getByRole('link', { name: 'Compact or disarm under Operate' }).click()
     await tab.sees('Disarm', tab.row('NOSPACE'))
     await tab.inspect('operate')
     await tab.click('Disarm')

@@ -93,7 +93,7 @@ export const membershipSteps: Steps = {
       await lost.start()
       await tab.sees('3 of 3', page.locator('.tiles'))
       await tab.sees('follower', tab.row(lost.idHex))
-      assert.equal(await page.getByText('has not joined yet').count(), 0)
+      assert.equal(await page.getByText('has taken its place').count(), 0)
     }
     assert.equal(directories.size, 2)
   },

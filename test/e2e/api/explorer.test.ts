@@ -399,6 +399,23 @@ test('the explorer', async (t) => {
     for (const id of [first, second]) await client.leases.revoke(id)
   })
 
+  await t.test('a claim waits for every older key below the name of its lock', async () => {
+    const { id: leaseId } = await client.leases.grant(3600)
+    const [nested = '', outer = ''] = ['nest/jobs/nightly', 'nest/jobs'].map(
+      (name) => `${name}/${leaseId.toString(16)}`,
+    )
+    for (const key of ['nest/jobs/plain', nested, outer])
+      await client.kv.put(key, '', key.endsWith('plain') ? {} : { leaseId })
+    const find = async () =>
+      (await client.call(methods.locks, { prefix: 'nest/' })).locks.find(({ name }) => name === 'nest/jobs')
+    assert.equal((await find())?.blockedBy, 'nest/jobs/plain')
+    await client.kv.delete('nest/jobs/plain')
+    assert.equal((await find())?.blockedBy, nested)
+    const { header } = await client.kv.delete(nested)
+    assert.partialDeepStrictEqual(await find(), { blockedBy: '', acquiredRevision: header.revision })
+    await client.leases.revoke(leaseId)
+  })
+
   await t.test('keelsonctl: reverting a key does not implicitly revert keys that it is a prefix of', async () => {
     const to = `--to-revision=${await write({ 'near/app': 'old' })}`
     await write({ 'near/app': 'new', 'near/apple': 'new' })

@@ -5,7 +5,13 @@ import { createHash } from 'node:crypto'
 import { get } from 'node:http'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
-import { type ClusterUpdate, pageTokenHeader, routes } from '../../../src/protocols/console/messages.ts'
+import {
+  type ClusterUpdate,
+  type Heartbeat,
+  pageTokenHeader,
+  requestIdHeader,
+  routes,
+} from '../../../src/protocols/console/messages.ts'
 import { replaceFile, TestCa, writePair } from '../../support/certificates.ts'
 import { TestClient } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
@@ -80,6 +86,36 @@ test('one member, first without authentication and then with it', async (t) => {
     )
     assert.ok(file.length > 32)
     assert.deepEqual(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32))
+  })
+
+  await t.test('a disconnect with keep_block leaves a block in place', async () => {
+    const visitor = await ConsoleApiClient.open(server.endpoint)
+    const isBlockedAfter = async (change: object) => {
+      assert.equal(await visitor.status(routes.clientDisconnect, { client: 'user:flood', ...change }), 200)
+      return (await (await visitor.call(routes.clientList)).text()).includes('blocked_seconds')
+    }
+    assert.ok(await isBlockedAfter({ block_seconds: 600 }))
+    assert.ok(await isBlockedAfter({ keep_block: true }))
+    assert.ok(!(await isBlockedAfter({ block_seconds: 0 })))
+  })
+
+  await t.test("a heartbeat lists the waiting requests of its own page, and no other page's", async () => {
+    const visitor = await ConsoleApiClient.open(server.endpoint)
+    await using client = new Client({ endpoints: [server.endpoint] })
+    await using holder = await client.session({ ttlSeconds: 3600 })
+    const lock = await holder.mutex('held').lock()
+    const request = { name: btoa('held'), lease: String((await client.leases.grant(3600)).id) }
+    const waiting = visitor.status(`${routes.gateway}lock/lock`, request, { [requestIdHeader]: 'own-7' })
+    const listPending = async (page: string) => {
+      const headers = { [requestIdHeader]: `${page}-8` }
+      const response = await fetch(`http://${server.endpoint}/ui/${routes.session}?peek`, { headers })
+      return ((await response.json()) as Heartbeat).pending
+    }
+    await eventually('the request is pending', async () => (await listPending('own'))?.includes(7) || undefined)
+    assert.deepEqual(await listPending('other'), [])
+    await lock.unlock()
+    assert.equal(await waiting, 200)
+    assert.deepEqual(await listPending('own'), [])
   })
 
   await t.test('a stream closes when authentication is enabled', async () => {

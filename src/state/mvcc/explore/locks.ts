@@ -1,6 +1,6 @@
 /**
  * Finds locks and elections created by etcd's recipes. Each claim is a key `NAME/LEASE` attached to that lease, and the
- * oldest claim holds the lock.
+ * oldest claim holds the lock. A claim waits for every older key below `NAME/`, so `/jobs` also waits for `/jobs/nightly`.
  */
 import { isLockKey } from '../../../rules/lock-key.ts'
 import { notFound } from '../index/key-index.ts'
@@ -12,6 +12,8 @@ export interface LockQueue {
   readonly claims: readonly KeyValue[]
   /** The revision at which the holder acquired the lock. If that is compacted, the holder's create revision. */
   readonly acquiredRevision: number
+  /** The key for which the first claim is waiting, or empty if that claim holds the lock. */
+  readonly blockedBy: string
 }
 
 /** If `more` is true, the last lock is omitted, because its holder may be among the unread claims. */
@@ -40,22 +42,25 @@ async function buildLockQueues(reader: KeyspaceReader, byName: Iterable<[string,
   for (const [name, claims] of byName) {
     const created = claims.sort((a, b) => a.createRevision - b.createRevision)[0]?.createRevision ?? 0
     const hasOtherKeys = reader.index.countAll(prefixSpan(`${name}/`)) > 1
-    locks.push({
-      name,
-      claims,
-      acquiredRevision: hasOtherKeys ? await findAcquisition(reader, name, created) : created,
-    })
+    const standing = hasOtherKeys
+      ? await findStanding(reader, name, created)
+      : { acquiredRevision: created, blockedBy: '' }
+    locks.push({ name, claims, ...standing })
   }
   return locks
 }
 
-/** A claim that had to wait acquired the lock when the last of the older claims was deleted. */
-async function findAcquisition(reader: KeyspaceReader, name: string, created: number): Promise<number> {
+/** A claim acquires the lock when the last of the older keys is deleted. */
+async function findStanding(
+  reader: KeyspaceReader,
+  name: string,
+  created: number,
+): Promise<Pick<LockQueue, 'acquiredRevision' | 'blockedBy'>> {
   const { index } = reader
-  let acquired = created
+  let acquiredRevision = created
+  let oldest = { key: '', created }
   for await (const slots of reader.slices(prefixSpan(`${name}/`))) {
     for (const slot of slots) {
-      if (!/^[0-9a-f]+$/.test(index.slots.keyOf(slot).slice(name.length + 1))) continue
       // A session reuses its key for later claims, so the key's latest deletion may not be the right one. Walk back to
       // a claim older than the holder's, and take the deletion that ended it.
       let deleted = 0
@@ -63,14 +68,16 @@ async function findAcquisition(reader: KeyspaceReader, name: string, created: nu
         const revision = index.mainRevisionOf(slot, record)
         if (index.versionOf(slot, record) === 0) deleted = revision
         else if (index.createRevisionOf(slot, record) < created) {
-          acquired = Math.max(acquired, deleted)
+          const key = { key: index.slots.keyOf(slot), created: index.createRevisionOf(slot, record) }
+          if (deleted === 0 && key.created < oldest.created) oldest = key
+          acquiredRevision = Math.max(acquiredRevision, deleted)
           break
         }
         record = revision > created ? reader.recordAt(slot, revision - 1) : notFound
       }
     }
   }
-  return acquired
+  return { acquiredRevision, blockedBy: oldest.key }
 }
 
 async function* claimsUnder(reader: KeyspaceReader, prefix: string): AsyncGenerator<KeyValue> {

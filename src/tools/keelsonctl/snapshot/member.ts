@@ -11,6 +11,7 @@ import type { Client } from '../../../client/index.ts'
 import { MaintenanceService, type StatusResponse } from '../../../generated/etcdserverpb/maintenance.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { Code, hasReason } from '../../../rules/errors.ts'
+import { describeUnconfirmedMember } from '../../../rules/snapshot-doubt.ts'
 import { createClient } from '../shared/create-client.ts'
 import { httpGet } from '../shared/member-http.ts'
 import { logInForRescue } from '../shared/rescue-login.ts'
@@ -65,7 +66,7 @@ export async function chooseMember(session: Session, signal: AbortSignal): Promi
     const lostSource = await checkSource(clients, getTimeoutMs(session), signal)
     chosen = current[0] ?? (await findNewest(checked, session, signal))
     const { endpoint, client, token, failure } = chosen
-    const doubt = failure && `${endpoint} could not confirm with a quorum that it is up to date (${failure.message})`
+    const doubt = failure && describeUnconfirmedMember(endpoint, failure.message)
     return { endpoint, client, token, doubt, lostSource, [Symbol.dispose]: () => client.close() }
   } finally {
     for (const { client } of candidates) if (client !== chosen?.client) client.close()

@@ -6,6 +6,7 @@ import { formatRetentionReport, type RetentionReport } from '../../../operations
 import type { RetentionStep } from '../../../operations/retention/retention.ts'
 import { type SaveResult, StepFailure } from '../../../operations/retention/save-snapshot.ts'
 import { escapeForTerminal } from '../../../platform/command-line/go-text.ts'
+import { formatSnapshotWarning } from '../../../rules/snapshot-doubt.ts'
 import type { Session } from '../shared/session.ts'
 import type { OpenSource } from './transfer.ts'
 
@@ -31,7 +32,7 @@ export async function printSaveResult(
   await session.out(...describeResult(name, version, result).map((line) => `${line}\n`))
   if (result.deletedForRoom > 0) session.printStderr(`Warning: ${describeFullDisk(result.deletedForRoom)}`)
   if (digest === undefined) return
-  if (doubt !== undefined) session.printStderr(`Warning: ${doubt}, so the snapshot may lack acknowledged writes`)
+  if (doubt !== undefined) session.printStderr(formatSnapshotWarning(doubt))
   const kept = findKept(result).map((step) => ({ name: step.name, reason: step.reason }))
   for (const step of findKept(result))
     if (step.outcome !== 'kept') session.printStderr(`Warning: could not delete ${step.name}: ${step.reason}`)

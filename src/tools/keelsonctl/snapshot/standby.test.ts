@@ -8,7 +8,8 @@ import {
   ReplicaStatus,
   type ReplicaStatusInit,
 } from '../../../generated/keelson/replica.ts'
-import { checkSource, describeLostSource } from './standby.ts'
+import { describeLostSource } from '../../../state/cluster/replica-status.ts'
+import { checkSource } from './standby.ts'
 
 const following = { phase: ReplicaPhase.FOLLOWING, revision: 5, remoteRevision: 5 }
 

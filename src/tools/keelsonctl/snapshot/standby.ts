@@ -5,26 +5,14 @@
  * warning: after a disaster the standby has the best copy, and its backups must not fail.
  */
 import { errorMessage } from '../../../base/error-message.ts'
-import { formatTime } from '../../../base/human-time.ts'
 import { codeOf } from '../../../client/errors.ts'
 import type { Client } from '../../../client/index.ts'
 import { ReplicaService, type ReplicaStatus } from '../../../generated/keelson/replica.ts'
 import { realClock, sleep } from '../../../platform/io/clock.ts'
 import { Code, hasReason } from '../../../rules/errors.ts'
-import { getRemoteRole, isRemoteReachable } from '../../../state/cluster/replica-status.ts'
+import { describeLostSource } from '../../../state/cluster/replica-status.ts'
 
 const retryMs = 200
-
-/** Returns why the cluster is not receiving its source's writes. Returns undefined for a working primary, and for a standby that only lags. */
-export function describeLostSource(status: ReplicaStatus): string | undefined {
-  if (status.fenced) return 'a standby has fenced this cluster, and may have taken its place'
-  if (getRemoteRole(status) !== 'source' || isRemoteReachable(status)) return undefined
-  const problem = status.blocked ? 'cannot copy from its source' : 'has lost its source'
-  const cause = status.error || 'its leader has had no contact yet'
-  const copied =
-    status.copiedTimeMs > 0 ? `, and its data is complete only up to ${formatTime(status.copiedTimeMs)}` : ''
-  return `this standby ${problem} (${cause})${copied}`
-}
 
 /**
  * Returns a clause that says why the snapshot may lack the source's writes, or undefined if there is no reason.

@@ -2,6 +2,7 @@
 import { GitCompareArrows } from 'lucide-preact'
 import { useState } from 'preact/hooks'
 import { Action, type Change, isWrite, type Revert } from '../../../../operations/edits/model.ts'
+import { trimSplitStart } from '../formats/cut.ts'
 import { formatCount, formatQuantity } from '../formats/units.ts'
 import { toBytes } from '../server/edits.ts'
 import { Badge, Button, Excerpt, KeyText, Notice } from '../ui/parts.tsx'
@@ -24,7 +25,7 @@ function excerpt(value: Uint8Array, size: number, offset: number) {
   return (
     <>
       {offset > 0 && <span class="muted">…</span>}
-      <Excerpt value={toBytes(value)} size={size} />
+      <Excerpt value={offset > 0 ? trimSplitStart(toBytes(value)) : toBytes(value)} size={size} />
     </>
   )
 }

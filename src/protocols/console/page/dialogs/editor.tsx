@@ -12,7 +12,7 @@ import { errorTable } from '../../../../rules/errors.ts'
 import type { Int64 } from '../../messages.ts'
 import { compactJson, findJsonError, isJsonDocument, prettyJson } from '../formats/json.ts'
 import { describeKubernetesValue, stripBom } from '../formats/views.ts'
-import { compareAndSet, hasLeaseEnded, type KeyValue, parseLeaseId, range } from '../server/etcd.ts'
+import { compareAndSet, formatLeaseId, hasLeaseEnded, type KeyValue, parseLeaseId, range } from '../server/etcd.ts'
 import { UnknownOutcome, type WriteContext, writeOnce } from '../server/outcome.ts'
 import { Comparison } from '../ui/comparison.tsx'
 import { Dialog, type DialogWork, FormDialog } from '../ui/dialog.tsx'
@@ -58,17 +58,29 @@ function useDraft(original: Bytes) {
   return { text, setText, escaped, reformatted, jsonError, value: text === initial ? original : edited }
 }
 
+function describeLease({ lease }: KeyValue): string {
+  return lease ? `The key now has the lease ${formatLeaseId(lease)}, and keeps it.` : 'The key no longer has a lease.'
+}
+
 /** Returns the explanation of a conflict, and the name of the button that saves despite it. */
-function describeConflict({ found, isLeaseGone }: Conflict, isNew: boolean): { text: string; action: string } {
+function describeConflict(
+  { found, isLeaseGone }: Conflict,
+  edited: KeyValue | undefined,
+): { text: string; action: string } {
   if (isLeaseGone) {
     const text =
       "this key's lease has ended, which deleted the key. You can save it without a lease, and it then never expires."
     return { text, action: 'Save without a lease' }
   }
-  if (isNew && found)
-    return { text: 'this key already exists. Choose another name, or overwrite it.', action: 'Overwrite' }
+  if (edited === undefined && found) {
+    const lease = found.lease
+      ? ` Overwriting replaces its lease ${formatLeaseId(found.lease)} with your choice under Lease.`
+      : ''
+    return { text: `this key already exists. Choose another name, or overwrite it.${lease}`, action: 'Overwrite' }
+  }
+  const lease = found && found.lease !== edited?.lease ? ` ${describeLease(found)}` : ''
   return {
-    text: `another client ${found ? 'wrote' : 'deleted'} this key first. Take what you need from their version, then save again.`,
+    text: `another client ${found ? 'wrote' : 'deleted'} this key first. Take what you need from their version, then save again.${lease}`,
     action: 'Save over theirs',
   }
 }
@@ -113,7 +125,8 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
       throw new Error(`Not saved, because "${escapeBytes(key)}" names a folder. Add the key's name after the last "/".`)
     }
     const seen = conflict ? conflict.found : kv
-    const keptLease = conflict?.isLeaseGone ? undefined : (seen ?? kv)?.lease
+    // A new key gets the lease that the form shows, even if it overwrites a key with another one.
+    const keptLease = kv === undefined || conflict?.isLeaseGone ? undefined : (seen ?? kv).lease
     const lease = fields('lease') ? parseLeaseId(fields('lease').trim()) : keptLease
     const rejection = await run(closed, (context) => save({ key, value, lease }, seen, unconfirmed, context)).catch(
       (error: Error) => {
@@ -132,7 +145,7 @@ function EditorForm({ kv, prefix = '' }: EditorProps) {
     setConflict({ key, found, isLeaseGone })
     return undefined
   }
-  const explanation = conflict && describeConflict(conflict, kv === undefined)
+  const explanation = conflict && describeConflict(conflict, kv)
   const onInput = ({ target }: Event) => {
     if (target instanceof HTMLInputElement && target.name === 'key') setKey(parseEscaped(target.value))
   }

@@ -1,17 +1,12 @@
 /** Dialogs for adding and replacing a member. The console cannot start a process, so it shows the command that does. */
 
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { encodeText, parseEscaped, toUint8Array } from '../../../../operations/key-files/bytes.ts'
-import type { ClusterMember, ClusterUpdate } from '../../messages.ts'
+import type { ClusterMember, ClusterUpdate, Replacement } from '../../messages.ts'
+import { hasStarted, planReplacement } from '../../replacements.ts'
 import { buildAddCommand, buildJoinCommand, type NewMember } from '../formats/join-command.ts'
 import { memberName } from '../server/cluster.ts'
-import {
-  addReplacement,
-  forgetReplacement,
-  hasJoined,
-  type Replacement,
-  replacementStore,
-} from '../server/replacements.ts'
+import { dismissedStore, dismissReplacement } from '../server/replacements.ts'
 import { session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { CopyButton } from '../ui/clipboard.tsx'
@@ -19,7 +14,7 @@ import { Dialog, FormDialog } from '../ui/dialog.tsx'
 import { Field } from '../ui/form.tsx'
 import { Button, Notice } from '../ui/parts.tsx'
 import { useStore } from '../ui/store.ts'
-import { removeMember } from './operations.tsx'
+import { recheckMember, removeMember } from './operations.tsx'
 
 const kubernetesNote = 'If the Keelson controller manages this cluster on Kubernetes, it starts members itself'
 
@@ -36,12 +31,22 @@ function findJoinUrls({ members, regions }: ClusterUpdate, replaced: Replacement
     .flatMap(({ peerUrls }) => peerUrls.slice(0, 1).map(unescapeText))
 }
 
-function AddStep({ command }: { command: string }) {
+/** Returns the member that was added with one of these peer URLs, and has not started yet. */
+function findAdded({ members }: ClusterUpdate, peerUrls: readonly string[]): ClusterMember | undefined {
+  return members.find((member) => !hasStarted(member) && member.peerUrls.some((url) => peerUrls.includes(url)))
+}
+
+function AddStep({ cluster, member }: { cluster: ClusterUpdate; member: NewMember }) {
+  const endpoints = cluster.members
+    .filter(({ status, role }) => status !== undefined && role !== 'learner')
+    .flatMap(({ clientUrls }) => clientUrls.slice(0, 1).map(unescapeText))
+  const command = buildAddCommand(member, session().user ?? 'root', endpoints)
   return (
     <>
       <p>
-        Authentication is on, so first add the member as root. You can skip this step if the members have peer
-        certificates or a shared secret.
+        Authentication is on, so first add the member. The command asks for your password
+        {endpoints.some((url) => url.startsWith('https:')) && ', and needs your TLS flags, such as --cacert'}. You can
+        skip this step if the members have peer certificates or a shared secret.
       </p>
       <pre class="command">{command}</pre>
       <div class="row">
@@ -51,17 +56,23 @@ function AddStep({ command }: { command: string }) {
   )
 }
 
-/** @param replaced a member that has been removed, whose name and URLs are the defaults */
-export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; replaced?: Replacement }) {
+interface AddMemberProps {
+  readonly cluster: ClusterUpdate
+  /** A member that has been removed, whose name and URLs are the defaults. */
+  readonly replaced?: Replacement
+  /** A member that has been added, and has not started yet. */
+  readonly added?: ClusterMember
+}
+
+export function AddMember({ cluster, replaced, added }: AddMemberProps) {
   // A machine may still have the directory of an earlier member. A cluster never uses a member's ID twice.
-  const suffix = useMemo(() => (replaced?.id ?? Date.now().toString(16)).slice(-8), [])
+  const suffix = useMemo(() => ((replaced ?? added)?.id ?? Date.now().toString(16)).slice(-8), [])
   const scheme = (urls: readonly string[] = []) => (urls[0]?.startsWith('https:') ? 'https' : 'http')
   const running = cluster.members.find(({ status }) => status)
   const initial: NewMember = {
-    // A member that never started is listed under its peer URL.
-    name: replaced?.clientUrls.length ? replaced.name : 'NAME',
+    name: replaced?.name ?? 'NAME',
     dataDir: `member-${suffix}.etcd`,
-    peerUrls: replaced?.peerUrls.join() || `${scheme(running?.peerUrls)}://HOST:2380`,
+    peerUrls: (replaced ?? added)?.peerUrls.join() || `${scheme(running?.peerUrls)}://HOST:2380`,
     clientUrls: replaced?.clientUrls.join() || `${scheme(running?.clientUrls)}://HOST:2379`,
   }
   const [member, setMember] = useState(initial)
@@ -88,7 +99,9 @@ export function AddMember({ cluster, replaced }: { cluster: ClusterUpdate; repla
         {cluster.members.some(({ id, name }) => name === member.name && id !== replaced?.id) && (
           <Notice tone="warn">The cluster has a member with this name. Choose another name.</Notice>
         )}
-        {session().authEnabled && <AddStep command={buildAddCommand(typed)} />}
+        {session().authEnabled && !findAdded(cluster, member.peerUrls.split(',')) && (
+          <AddStep cluster={cluster} member={typed} />
+        )}
         <p>
           Run this command on the new member's machine. Add the other flags that the members use, such as those for TLS
           {cluster.regions.length > 0 && ' and C-Raft'}, but not <code>--initial-cluster</code>. The member joins as a
@@ -108,10 +121,16 @@ export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: C
   const name = memberName(member)
   const work = async () => {
     await removeMember(member)
-    return <AddMember cluster={cluster} replaced={addReplacement(cluster, member)} />
+    return <AddMember cluster={cluster} replaced={planReplacement(cluster, member)} />
   }
+  const recheck = recheckMember(member, ({ isReplaceable, status }) => {
+    if (isReplaceable) return undefined
+    return status
+      ? `${name} responds again, so it needs no replacement.`
+      : `The leader no longer confirms that ${name} is down.`
+  })
   return (
-    <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} recheck="inWork" work={work}>
+    <FormDialog title={`Replace ${name}`} action="Remove and continue" confirm={name} recheck={recheck} work={work}>
       <p>If the member still has its data, start it again instead: it catches up by itself.</p>
       <p>This step removes the member for good. The next step shows the command that starts its replacement.</p>
       <p class="muted">
@@ -121,24 +140,36 @@ export function Replace({ cluster, member }: { cluster: ClusterUpdate; member: C
   )
 }
 
-/** Offers the command of each unfinished replacement again. */
-export function PendingReplacements({ cluster }: { cluster: ClusterUpdate }) {
-  const own = useStore(replacementStore).filter(({ clusterId }) => clusterId === cluster.clusterId)
-  useEffect(() => {
-    for (const replacement of own) if (hasJoined(replacement, cluster)) forgetReplacement(replacement)
-  })
-  const toNotice = (replacement: Replacement) => (
-    <Notice key={replacement.id} tone="warn">
-      <p>{replacement.name} was removed, and its replacement has not joined yet.</p>
-      <div class="row">
-        <DialogButton admin opens={<AddMember cluster={cluster} replaced={replacement} />}>
-          Show the command
-        </DialogButton>
-        <Button kind="quiet" onClick={() => forgetReplacement(replacement)}>
-          Dismiss
-        </Button>
-      </div>
-    </Notice>
+/** Offers the command for each replacement that has not joined, and for each added member that has not started. */
+export function PendingMembers({ cluster }: { cluster: ClusterUpdate }) {
+  const dismissed = useStore(dismissedStore)
+  const replacements = cluster.replacements?.filter(({ id }) => !dismissed.includes(id)) ?? []
+  const added = cluster.members.filter(
+    (member) => !hasStarted(member) && !replacements.some(({ peerUrls }) => findAdded(cluster, peerUrls) === member),
   )
-  return <>{own.map(toNotice)}</>
+  return (
+    <>
+      {replacements.map((replacement) => (
+        <Notice key={replacement.id} tone="warn">
+          <p>{replacement.name} was removed while it was down, and no member has taken its place yet.</p>
+          <div class="row">
+            <DialogButton admin opens={<AddMember cluster={cluster} replaced={replacement} />}>
+              Show the command
+            </DialogButton>
+            <Button kind="quiet" onClick={() => dismissReplacement(replacement.id)}>
+              Dismiss
+            </Button>
+          </div>
+        </Notice>
+      ))}
+      {added.map((member) => (
+        <Notice key={member.id} tone="warn">
+          <p>A member was added at {member.peerUrls.join(', ')}, and has not started yet.</p>
+          <DialogButton admin opens={<AddMember cluster={cluster} added={member} />}>
+            Show the command
+          </DialogButton>
+        </Notice>
+      ))}
+    </>
+  )
 }

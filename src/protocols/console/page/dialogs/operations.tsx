@@ -10,10 +10,10 @@ import {
   type Timeline,
 } from '../../messages.ts'
 import { writeAndConfirm, writeRepeatable } from '../server/admin-write.ts'
-import { markServingMemberRemoved, memberName } from '../server/cluster.ts'
+import { loadClusterNow, markServingMemberRemoved, memberName } from '../server/cluster.ts'
 import { etcd, etcdOnce } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
-import { FormDialog } from '../ui/dialog.tsx'
+import { FormDialog, type Recheck } from '../ui/dialog.tsx'
 import { Field, type FormValues } from '../ui/form.tsx'
 import { Notice } from '../ui/parts.tsx'
 
@@ -26,12 +26,31 @@ async function findMember(id: Int64): Promise<{ readonly isLearner?: boolean } |
   return members.find(({ ID }) => ID === id)
 }
 
+/** @param object judges the member as it is now. If it has left the cluster, the action's own error says so. */
+export function recheckMember({ id }: ClusterMember, object: (current: ClusterMember) => string | undefined): Recheck {
+  return async () => {
+    const current = (await loadClusterNow()).members.find((member) => member.id === id)
+    return current && object(current)
+  }
+}
+
+function requireResponse(member: ClusterMember): Recheck {
+  return recheckMember(member, ({ status }) =>
+    status === undefined ? `${memberName(member)} does not respond. Check it under Cluster.` : undefined,
+  )
+}
+
 export function MoveLeader(member: ClusterMember) {
   const name = memberName(member)
   const work = () =>
     writeRepeatable(call(routes.moveLeader, { memberId: member.id })).then(() => `${name} is now the leader.`)
   return (
-    <FormDialog title={`Make ${name} the leader`} action="Transfer leadership" recheck="inWork" work={work}>
+    <FormDialog
+      title={`Make ${name} the leader`}
+      action="Transfer leadership"
+      recheck={requireResponse(member)}
+      work={work}
+    >
       <p>Writes pause briefly during the leadership transfer.</p>
     </FormDialog>
   )
@@ -54,7 +73,7 @@ export function Defragment(member: ClusterMember) {
   const work = () =>
     writeRepeatable(call(routes.defragment, { memberId: member.id })).then(() => `Defragmented ${name}.`)
   return (
-    <FormDialog title={`Defragment ${name}`} action="Defragment" recheck="inWork" work={work}>
+    <FormDialog title={`Defragment ${name}`} action="Defragment" recheck={requireResponse(member)} work={work}>
       <p>The member rewrites its files to release free space. This increases its disk load until it finishes.</p>
     </FormDialog>
   )
@@ -69,8 +88,15 @@ export async function removeMember({ id }: ClusterMember): Promise<void> {
 export function Remove(member: ClusterMember) {
   const name = memberName(member)
   const work = () => removeMember(member).then(() => `Removed ${name}.`)
+  const recheck = recheckMember(member, (current) => {
+    if (member.status === undefined && current.status !== undefined)
+      return `${name} responds again. To remove it nevertheless, close this dialog and choose Remove again.`
+    if (member.role === 'learner' && current.role !== 'learner')
+      return `${name} has become a voter. To remove it nevertheless, close this dialog and choose Remove again.`
+    return undefined
+  })
   return (
-    <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} recheck="inWork" work={work}>
+    <FormDialog title={`Remove ${name}`} action="Remove" confirm={name} recheck={recheck} work={work}>
       <p>The member stops. It can only rejoin as a new member with an empty data directory.</p>
       {member.id === session().memberId && <Notice tone="warn">This member serves the page that you are using.</Notice>}
     </FormDialog>
@@ -80,8 +106,12 @@ export function Remove(member: ClusterMember) {
 export function Disarm({ alarm, memberId }: ClusterUpdate['alarms'][number]) {
   const request = { action: 'DEACTIVATE', memberID: toDecimalId(memberId), alarm }
   const work = () => writeRepeatable(etcdOnce('maintenance/alarm', request)).then(() => `Disarmed ${alarm}.`)
+  const recheck = async () => {
+    const isRaised = (await loadClusterNow()).alarms.some((each) => each.alarm === alarm && each.memberId === memberId)
+    return isRaised ? undefined : 'The alarm is no longer raised.'
+  }
   return (
-    <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} recheck="inWork" work={work}>
+    <FormDialog title={`Disarm ${alarm}`} action="Disarm" confirm={alarm} recheck={recheck} work={work}>
       <p>
         {alarm === 'NOSPACE'
           ? 'By default, this alarm clears by itself once a compaction leaves a tenth of the space free. Disarm it after you have raised the quota or the memory limit. Without free space, it is raised again.'

@@ -8,6 +8,7 @@ import { findHazard } from '../../../../operations/edits/hazard.ts'
 import { describeLosses, needsAttention } from '../../../../operations/edits/losses.ts'
 import { Action, type Edit } from '../../../../operations/edits/model.ts'
 import { type Bytes, escapeBytes } from '../../../../operations/key-files/bytes.ts'
+import { takeEnd } from '../formats/cut.ts'
 import { formatCount, formatQuantity } from '../formats/units.ts'
 import { connectCluster } from '../server/edits.ts'
 import { createCaller, type WriteContext } from '../server/outcome.ts'
@@ -49,7 +50,7 @@ const guarantees = {
 
 /** The confirmation text: the key or prefix, or its last 80 bytes if it is longer. */
 export function confirmationText(key: Bytes): string {
-  return escapeBytes(key.slice(-80)) || 'all keys'
+  return escapeBytes(takeEnd(key, 80)) || 'all keys'
 }
 
 function Atomicity({ kind, transactions }: { kind: Edit['case']; transactions: number }) {

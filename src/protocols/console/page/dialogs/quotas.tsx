@@ -24,10 +24,17 @@ function formatExactSize(limit: Int64 | undefined): string {
   return /^[\d.]+ \w+$/.test(short) && parseByteLimit(short) === int64ToNumber(limit) ? short : limit
 }
 
+/** Accepts a number as the screen shows it. Any other comma stays an error, because it may be a decimal comma. */
+function removeDigitGroups(text: string): string {
+  return text.replace(/^[1-9]\d{0,2}(?:,\d{3})+(?![\d,])/, (number) => number.replaceAll(',', ''))
+}
+
 function readLimit(fields: FormValues, name: string, parse: (text: string) => number): Int64 | undefined {
   const text = fields(name).trim()
   try {
-    return text === '' ? undefined : String(parse(text))
+    return text === ''
+      ? undefined
+      : String(parse(removeDigitGroups(name === 'rate' ? text.replace(/ ?\/s$/, '') : text)))
   } catch (cause) {
     throw new Error(`"${text}" is not a limit: ${(cause as Error).message}. Leave the field empty for no limit.`, {
       cause,

@@ -7,6 +7,7 @@ import { downloadFileName, encodeText, escapeBytes, parseEscaped } from '../../.
 import { readKeyFile, writeKeyFile } from '../../../../operations/key-files/key-files.ts'
 import type { ClusterMember } from '../../messages.ts'
 import { decodeCbor } from './cbor.ts'
+import { takeEnd, takeStart } from './cut.ts'
 import { describeRole, diagnose, findLag } from './diagnosis.ts'
 import { markChangedWords, sideBySide } from './differences.ts'
 import { describeError } from './errors.ts'
@@ -247,8 +248,11 @@ test('the join command quotes its values, and listens on all interfaces if a URL
     peerUrls: 'https://db-3:2380',
     clientUrls: 'http://[::1]:2379, http://10.0.0.3:2379',
   }
-  assert.equal(buildAddCommand(member), "keelsonctl member add 'a;b' --learner --peer-urls=https://db-3:2380")
-  assert.match(buildAddCommand({ ...member, name: '-a' }), /--learner --peer-urls=\S+ -- -a$/)
+  assert.equal(
+    buildAddCommand(member, 'the admin', ['https://db-1:2379']),
+    "keelsonctl member add 'a;b' --learner --peer-urls=https://db-3:2380 --endpoints=https://db-1:2379 '--user=the admin'",
+  )
+  assert.match(buildAddCommand({ ...member, name: '-a' }, 'root', ['a:1']), /--user=root -- -a$/)
   assert.deepEqual(buildJoinCommand(member, ['https://db-1:2380', 'https://db-2:2380']).split(' \\\n  '), [
     'keelson',
     "'--name=a;b'",
@@ -259,4 +263,20 @@ test('the join command quotes its values, and listens on all interfaces if a URL
     "'--advertise-client-urls=http://[::1]:2379,http://10.0.0.3:2379'",
     '--join=https://db-1:2380,https://db-2:2380',
   ])
+})
+
+test('text is shortened between its characters, at every length', () => {
+  const text = 'aé本😀番環境/'
+  for (let bytes = 1; bytes <= encodeText(text).length; bytes++) {
+    const [start, end] = [takeStart(encodeText(text), bytes), takeEnd(encodeText(text), bytes)]
+    assert.ok(text.startsWith(escapeBytes(start)) && text.endsWith(escapeBytes(end)), `${bytes} bytes`)
+    for (const { length } of [start, end]) assert.ok(length <= bytes && length > bytes - 4, `${bytes} bytes`)
+  }
+})
+
+test('spaces at either end of a name are visible, and can be typed as shown', () => {
+  const name = encodeText(' a b\u00a0 ')
+  assert.equal(escapeBytes(name), String.raw`\x20a b\xc2\xa0\x20`)
+  assert.equal(parseEscaped(escapeBytes(name)), name)
+  assert.equal(escapeBytes(' value ', { multiline: true }), ' value ')
 })

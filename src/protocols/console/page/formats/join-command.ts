@@ -20,8 +20,9 @@ function splitUrls(list: string): string[] {
   return list.split(/[\s,]+/).filter((url) => url !== '')
 }
 
-export function buildAddCommand({ name, peerUrls }: NewMember): string {
-  return formatMemberAddCommand(name, splitUrls(peerUrls))
+/** @param endpoints client URLs of running members */
+export function buildAddCommand({ name, peerUrls }: NewMember, user: string, endpoints: readonly string[]): string {
+  return formatMemberAddCommand(name, splitUrls(peerUrls), [`--endpoints=${endpoints.join()}`, `--user=${user}`])
 }
 
 /** @param joinUrls peer URLs of running members */

@@ -62,7 +62,7 @@ const rewordings: Readonly<Partial<Record<Reason, string>>> = {
   LeaseNotFound: 'This lease does not exist. It may have expired or been revoked. The Leases screen lists the current ones.',
   RequestTooLarge: 'The request exceeds the size limit. Use a smaller value, or raise --max-request-bytes on the members.',
   NoSpace: 'The database is full. Delete unused keys, and compact under Operate. By default, the NOSPACE alarm then clears by itself.',
-  NoLeader: 'The cluster has no leader. Check its members under Cluster.',
+  NoLeader: 'This member has no leader. Check the members under Cluster.',
   Timeout: timedOut,
   TimeoutDueToLeaderFail: timedOut,
   TimeoutDueToConnectionLost: timedOut,

@@ -2,6 +2,7 @@
 import { CircleHelp, Compass, SunMoon } from 'lucide-preact'
 import { useErrorBoundary, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import { escapeBytes, escapeName } from '../../../../operations/key-files/bytes.ts'
+import { takeEnd } from '../formats/cut.ts'
 import { parsePageUrl } from '../formats/page-url.ts'
 import { session } from '../server/requests.ts'
 import { loadStartSelection } from '../server/start-selection.ts'
@@ -74,7 +75,7 @@ export function Frame() {
   const [error, clearError] = useErrorBoundary()
   useLayoutEffect(() => {
     if (error) clearError()
-    document.title = [escapeBytes(address.path.slice(-80)), screen?.title, 'Keelson'].filter(Boolean).join(' · ')
+    document.title = [escapeBytes(takeEnd(address.path, 80)), screen?.title, 'Keelson'].filter(Boolean).join(' · ')
   }, [address])
   // Move focus to the new screen for keyboard and screen reader users, unless the screen has already set it.
   useLayoutEffect(() => {

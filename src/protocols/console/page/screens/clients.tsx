@@ -4,7 +4,14 @@ import { type Bytes, encodeText, escapeBytes, escapeName } from '../../../../ope
 import { Block, Disconnect, Unblock } from '../dialogs/clients.tsx'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatCount, formatMs, formatQuantity, formatRounded, formatSeconds, formatSize } from '../formats/units.ts'
-import { type ClientInfo, type ClientList, listClients, type Traffic, type Work } from '../server/clients.ts'
+import {
+  type ClientInfo,
+  type ClientList,
+  clientsListedMax,
+  listClients,
+  type Traffic,
+  type Work,
+} from '../server/clients.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
@@ -15,8 +22,6 @@ import { Table } from '../ui/table.tsx'
 
 const pollMs = 2000
 const clientsListed = 100
-/** The most that a member returns. */
-const clientsSearched = 1000
 
 function BlockState({ blocked_seconds: seconds, not_blocked_on: open = [] }: ClientInfo) {
   if (seconds === undefined) return null
@@ -132,7 +137,7 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
   const empty =
     path === ''
       ? 'No client is connected.'
-      : `${escapeBytes(path)} is not ${more ? `among the ${formatCount(clientsSearched)} heaviest clients` : 'connected now'}.`
+      : `${escapeBytes(path)} is not ${more ? `among the ${formatCount(clientsListedMax)} heaviest clients` : 'connected now'}.`
   return (
     <>
       {missing.map((member, i) => (
@@ -171,7 +176,7 @@ function ClientTable({ list, path }: { list: ClientList; path: Bytes }) {
 }
 
 function Clients({ path }: { path: Bytes }) {
-  const limit = path === '' ? clientsListed : clientsSearched
+  const limit = path === '' ? clientsListed : clientsListedMax
   const load = useLoad((signal) => listClients(limit, signal), limit, pollMs)
   const title = load.value ? `The last ${load.value.window_seconds} seconds` : 'Now'
   return (

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { escapeBytes } from '../../../../operations/key-files/bytes.ts'
 import type { ClusterMember, ClusterUpdate, MemberStatus } from '../../messages.ts'
-import { PendingReplacements } from '../dialogs/new-member.tsx'
+import { PendingMembers } from '../dialogs/new-member.tsx'
 import { describeRole, findLag, normalLag } from '../formats/diagnosis.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatClock, formatCount, formatSeconds, formatSize } from '../formats/units.ts'
@@ -146,7 +146,7 @@ function Overview(cluster: ClusterUpdate) {
     'Members responding': `${responding.length} of ${members.length}`,
     Leader: (
       <>
-        {leader?.name ?? 'none'} {leader?.status && <small>term {leader.status.term}</small>}
+        {leader?.name ?? 'none known'} {leader?.status && <small>term {leader.status.term}</small>}
       </>
     ),
     Keys: formatCount(cluster.keys),
@@ -157,7 +157,7 @@ function Overview(cluster: ClusterUpdate) {
   return (
     <>
       <Facts kind="tiles" facts={facts} tones={findTones(cluster)} />
-      <PendingReplacements cluster={cluster} />
+      <PendingMembers cluster={cluster} />
       <Findings {...cluster} />
       <Replica {...cluster} />
       <Regions {...cluster} />

@@ -12,8 +12,15 @@ function sentenceOf({ member, finding }: ClusterFinding): string {
 
 /** Links to the screen that shows the cause of a finding, if that is not the member's page. */
 function NextStep({ check, finding, advice = '' }: ClusterFinding) {
-  if (check === 'quota' || check === 'memory' || finding.startsWith('NOSPACE'))
-    return <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
+  const weight = <a href={buildPageUrl('weight')}>Find the largest prefixes and their writers</a>
+  if (finding.startsWith('NOSPACE')) {
+    return (
+      <>
+        {weight} · <a href={buildPageUrl('operate')}>Compact or disarm under Operate</a>
+      </>
+    )
+  }
+  if (check === 'quota' || check === 'memory') return weight
   const isLoad = check === 'cpu' || check === 'overload' || (check === 'disk' && advice.includes('keelsonctl clients'))
   return isLoad && session().admin ? <a href={buildPageUrl('clients')}>Find the heaviest client</a> : null
 }
@@ -41,7 +48,9 @@ function notices(findings: readonly ClusterFinding[], tone: Tone, members: reado
             <p key={i}>
               <span class="unseen">{one.severity}: </span>
               <b>
-                {member ? <a href={buildPageUrl('cluster', member.id)}>{member.name}</a> : one.member} {one.finding}
+                {member ? <a href={buildPageUrl('cluster', member.id)}>{member.name}</a> : one.member}
+                {one.member !== undefined && ' '}
+                {one.finding}
               </b>
             </p>
           )

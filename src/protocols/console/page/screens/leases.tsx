@@ -6,11 +6,11 @@ import { describeError } from '../formats/errors.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
 import { decodeBase64, etcd, formatLeaseId, int64ToNumber, type Lease, parseLeaseId } from '../server/etcd.ts'
-import { hiddenKeysText, leaseWithKeys, loadLease } from '../server/leases.ts'
+import { hiddenKeysText, listLeases, loadLease, missingLeaseText, type VisibleLease } from '../server/leases.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Pager } from '../ui/pager.tsx'
-import { Bar, Card, Facts, Heading, KeyLink } from '../ui/parts.tsx'
+import { Bar, Card, Empty, Facts, Heading, KeyLink, Notice } from '../ui/parts.tsx'
 import { Table } from '../ui/table.tsx'
 
 const pageSize = 25
@@ -46,9 +46,9 @@ const columns = {
     </>
   ),
   Granted: ({ grantedTTL }: Lease) => formatSeconds(int64ToNumber(grantedTTL)),
-  Keys: ({ keys = [] }: Lease) => (
+  Keys: ({ keys = [], keysHidden }: VisibleLease) => (
     <>
-      {keys[0] ? <KeyLink bytes={decodeBase64(keys[0])} /> : 'none'}
+      {keys[0] ? <KeyLink bytes={decodeBase64(keys[0])} /> : keysHidden ? hiddenKeysText : 'none'}
       {keys.length > 1 && <small>and {formatQuantity(keys.length - 1, 'more key')}</small>}
     </>
   ),
@@ -61,21 +61,27 @@ const columns = {
 }
 
 async function loadPage(from: string, signal: AbortSignal) {
-  const { leases = [] } = await etcd<{ leases?: Lease[] }>('lease/leases', {}, signal)
-  const names = leases
-    .map(({ ID }) => formatLeaseId(ID))
+  const { ids, isPartial } = await listLeases(signal)
+  const names = ids
+    .map(formatLeaseId)
     .filter((name) => name >= from)
     .sort()
-  const rows = await Promise.all(names.slice(0, pageSize).map((name) => leaseWithKeys(parseLeaseId(name), signal)))
-  return { rows, count: leases.length, next: names[pageSize] }
+  const rows = await Promise.all(names.slice(0, pageSize).map((name) => loadLease(parseLeaseId(name), signal)))
+  return { rows, count: ids.length, isPartial, next: names[pageSize] }
 }
 
 function AllLeases({ from }: { from: string }) {
   return (
     <Loaded load={useLoad((signal) => loadPage(from, signal), from, pollMs)}>
-      {({ rows, count, next }) => (
+      {({ rows, count, isPartial, next }) => (
         <Card title={formatQuantity(count, 'lease')}>
-          <Table label="Leases" rows={rows} columns={columns} empty="There are no leases." />
+          {isPartial && <Notice>Only the leases of keys that you may read are listed.</Notice>}
+          <Table
+            label="Leases"
+            rows={rows}
+            columns={columns}
+            empty={isPartial ? 'None of those keys has a lease.' : 'There are no leases.'}
+          />
           <Pager
             first={from === '' ? undefined : buildPageUrl('leases')}
             next={next && buildPageUrl('leases', '', { from: next })}
@@ -89,17 +95,23 @@ function AllLeases({ from }: { from: string }) {
 function OneLease({ name }: { name: string }) {
   return (
     <Loaded load={useLoad(async (signal) => loadLease(parseLeaseId(name), signal), name, pollMs)}>
-      {(lease) => (
-        <Card title={<code>{name}</code>} actions={columns.Actions(lease)}>
-          <Facts facts={{ Time: columns.Time(lease), Granted: columns.Granted(lease) }} />
-          <Table
-            label="Keys of the lease"
-            rows={lease.keys ?? []}
-            empty={lease.keysHidden ? `Keys: ${hiddenKeysText}` : 'It has no keys.'}
-            columns={{ Key: (key) => <KeyLink bytes={decodeBase64(key)} /> }}
-          />
-        </Card>
-      )}
+      {(lease) =>
+        lease.grantedTTL === undefined ? (
+          <Card title={<code>{name}</code>}>
+            <Empty>{missingLeaseText}</Empty>
+          </Card>
+        ) : (
+          <Card title={<code>{name}</code>} actions={columns.Actions(lease)}>
+            <Facts facts={{ Time: columns.Time(lease), Granted: columns.Granted(lease) }} />
+            <Table
+              label="Keys of the lease"
+              rows={lease.keys ?? []}
+              empty={lease.keysHidden ? `Keys: ${hiddenKeysText}` : 'It has no keys.'}
+              columns={{ Key: (key) => <KeyLink bytes={decodeBase64(key)} /> }}
+            />
+          </Card>
+        )
+      }
     </Loaded>
   )
 }

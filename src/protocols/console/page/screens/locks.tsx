@@ -3,6 +3,7 @@ import { LockOpen } from 'lucide-preact'
 import { escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { type LockClaim, type LockQueue, type LocksResponse, routes } from '../../messages.ts'
 import { Revoke } from '../dialogs/leases.tsx'
+import { trimSplitEnd } from '../formats/cut.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { describeTime } from '../formats/revision-times.ts'
 import { formatQuantity, formatSeconds } from '../formats/units.ts'
@@ -62,23 +63,31 @@ function Queue({ lock }: { lock: LockQueue }) {
   const authors = useAuthors(revisions)
   const authorOf = ({ create_revision: revision }: LockClaim) =>
     revisions.includes(revision) ? <AuthorOf revision={revision} load={authors} /> : '–'
+  const holder = lock.blocked_by === undefined ? claims[0] : undefined
+  const waiters = claims.filter((claim) => claim !== holder)
   const first = <Badge tone="good">{isElection ? 'leads' : 'holds'}</Badge>
   return (
     <Card
       title={<KeyText bytes={name} />}
       actions={
         <span class="muted">
-          {isElection ? 'Election' : 'Lock'}, {claims.length - 1} waiting
+          {isElection ? 'Election' : 'Lock'}, {waiters.length} waiting
         </span>
       }
     >
-      {claims[0] && <Holder lock={lock} claim={claims[0]} />}
+      {holder && <Holder lock={lock} claim={holder} />}
+      {lock.blocked_by !== undefined && (
+        <Notice tone="warn">
+          Every claim waits for <KeyLink bytes={decodeBase64(lock.blocked_by)} />, which is an older key below this
+          name.
+        </Notice>
+      )}
       <Table
         label={escapeBytes(name)}
         rows={claims}
         empty="No current holder."
         columns={{
-          Place: (claim) => (claim === claims[0] ? first : <Badge>waits, no. {claims.indexOf(claim)}</Badge>),
+          Place: (claim) => (claim === holder ? first : <Badge>waits, no. {waiters.indexOf(claim) + 1}</Badge>),
           ...(session().admin && { Author: authorOf }),
           Lease: ({ lease }) => <LeaseLink id={lease} />,
           Requested: ({ time_ms, time_error_ms, create_revision }) => (
@@ -87,7 +96,9 @@ function Queue({ lock }: { lock: LockQueue }) {
               <small>revision {create_revision}</small>
             </>
           ),
-          ...(isElection && { Candidate: ({ value }: LockClaim) => <KeyText bytes={decodeBase64(value)} /> }),
+          ...(isElection && {
+            Candidate: ({ value }: LockClaim) => <KeyText bytes={trimSplitEnd(decodeBase64(value))} />,
+          }),
           Actions: ({ lease }) => (
             <DialogButton kind="danger" opens={<Revoke id={lease} />}>
               Revoke lease

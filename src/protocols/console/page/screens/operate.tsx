@@ -1,11 +1,12 @@
 /** Administrative operations on members and on the whole store. */
 import { Download } from 'lucide-preact'
-import { type ClusterMember, type ClusterUpdate, routes } from '../../messages.ts'
-import { AddMember, PendingReplacements, Replace } from '../dialogs/new-member.tsx'
+import type { ClusterMember, ClusterUpdate } from '../../messages.ts'
+import { AddMember, PendingMembers, Replace } from '../dialogs/new-member.tsx'
 import { Compact, Defragment, Disarm, MoveLeader, Promote, Remove } from '../dialogs/operations.tsx'
+import { downloadSnapshot } from '../dialogs/snapshot.tsx'
 import { formatCount, formatSize } from '../formats/units.ts'
 import { memberName, useCluster } from '../server/cluster.ts'
-import { loadSession, session } from '../server/requests.ts'
+import { session } from '../server/requests.ts'
 import { DialogButton } from '../ui/action.tsx'
 import { InlineCommand } from '../ui/commands.tsx'
 import { useSubmit } from '../ui/form.tsx'
@@ -41,22 +42,12 @@ function MemberActions({ cluster, member }: { cluster: ClusterUpdate; member: Cl
   )
 }
 
-/**
- * A snapshot can be larger than the browser's memory, so the browser downloads it from a link. The page cannot see that
- * request fail, and therefore checks the session first.
- */
-async function downloadSnapshot(): Promise<void> {
-  await loadSession()
-  if (!session().admin) throw new Error('Nothing was downloaded. A snapshot needs a user with the root role.')
-  Object.assign(document.createElement('a'), { href: routes.snapshot, download: '' }).click()
-}
-
 function Snapshot() {
-  const { error, onSubmit } = useSubmit(downloadSnapshot)
+  const { busy, error, onSubmit } = useSubmit(downloadSnapshot)
   const button = session().admin && (
     <form onSubmit={onSubmit}>
-      <button type="submit" class="button">
-        <Download /> Download snapshot
+      <button type="submit" class="button" disabled={busy}>
+        <Download /> {busy ? 'Checking…' : 'Download snapshot'}
       </button>
     </form>
   )
@@ -79,7 +70,7 @@ function Operations(cluster: ClusterUpdate) {
   )
   return (
     <>
-      <PendingReplacements cluster={cluster} />
+      <PendingMembers cluster={cluster} />
       <Card title="Members" actions={add}>
         <Table
           label="Members"

@@ -1,7 +1,7 @@
 /** Server-side search with streamed results. */
 import { Search } from 'lucide-preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { escapeBytes, escapeName, parseEscaped } from '../../../../operations/key-files/bytes.ts'
+import { displayText, encodeText, escapeBytes, parseEscaped } from '../../../../operations/key-files/bytes.ts'
 import { routes, type SearchMatch, type SearchResponse } from '../../messages.ts'
 import { buildPageUrl, type PageLocation } from '../formats/page-url.ts'
 import { formatCount, formatQuantity } from '../formats/units.ts'
@@ -44,7 +44,7 @@ function useSearch(address: PageLocation) {
 }
 
 function oneLine(text = ''): string {
-  return escapeName(text.replace(/[ \t\r\n]+/g, ' '))
+  return displayText(encodeText(text.replace(/[ \t\r\n]+/g, ' ')))
 }
 
 const columns = {

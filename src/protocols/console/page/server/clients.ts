@@ -71,12 +71,39 @@ export function listClients(limit: number, signal: AbortSignal): Promise<ClientL
   return call(routes.clientList, { limit }, signal)
 }
 
-/** Closes the client's connections, and rejects its requests for `blockSeconds`. 0 lifts an earlier block. */
+/** A client's block. `seconds` is 0 without one. */
+export interface BlockState {
+  readonly seconds: number
+  /** On the browser's clock. */
+  readonly untilMs: number
+}
+
+/** The most that a member returns. */
+export const clientsListedMax = 1000
+/** A list takes up to two seconds, and rounds the time to a second. */
+const blockToleranceMs = 5000
+
+export async function loadBlock(client: string, signal: AbortSignal): Promise<BlockState> {
+  const { clients } = await listClients(clientsListedMax, signal)
+  const seconds = clients?.find(({ id }) => id === client)?.blocked_seconds ?? 0
+  return { seconds, untilMs: Date.now() + 1000 * seconds }
+}
+
+/** A block has no ID, but its end stays the same. If there is no block now, no action can take one away. */
+export function isSameBlock(shown: BlockState, current: BlockState): boolean {
+  if (current.seconds === 0) return true
+  return current.seconds <= shown.seconds && Math.abs(current.untilMs - shown.untilMs) <= blockToleranceMs
+}
+
+/** `block_seconds` replaces an earlier block, so 0 lifts it. */
+export type BlockChange = { readonly block_seconds: number } | { readonly keep_block: true }
+
+/** Closes the client's connections. */
 export function disconnectClient(
   client: string,
-  blockSeconds: number,
+  change: BlockChange,
 ): Promise<{ readonly connections?: number; readonly missing_members?: readonly MissingMember[] }> {
-  return call(routes.clientDisconnect, { client, block_seconds: blockSeconds })
+  return call(routes.clientDisconnect, { client, ...change })
 }
 
 export async function loadAuthors(revisions: readonly Int64[], signal: AbortSignal): Promise<Authors> {

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { escapeName } from '../../../../operations/key-files/bytes.ts'
 import { type ClusterMember, type ClusterUpdate, memberRemovedText, routes } from '../../messages.ts'
 import { Store } from '../ui/store.ts'
-import { keepConnected, session, stream } from './requests.ts'
+import { call, keepConnected, session, stream } from './requests.ts'
 
 const hourMs = 3_600_000
 
@@ -30,6 +30,11 @@ function escapeStrings<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(escapeStrings) as T
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, escapeStrings(field)])) as T
+}
+
+/** For a dialog's recheck. The stream's latest update can be several seconds old. */
+export async function loadClusterNow(): Promise<ClusterUpdate> {
+  return escapeStrings(await call<ClusterUpdate>(routes.clusterNow))
 }
 
 function withEarlierSamples(update: ClusterUpdate, earlier: ClusterUpdate | undefined): ClusterUpdate {

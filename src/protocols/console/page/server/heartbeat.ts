@@ -9,8 +9,8 @@ import { fetchHeartbeat, loadSession, openRequests, sessionStore } from './reque
 /** Why the screens may be outdated. */
 export interface Staleness {
   readonly reason: NonNullable<Heartbeat['outage']> | 'silent'
-  /** When the member last confirmed that it is current, on the browser's clock. Undefined if it never has. */
-  readonly sinceMs: number | undefined
+  /** When the member last responded, on the browser's clock. */
+  readonly heardMs: number | undefined
 }
 
 /** Undefined while the member responds and follows a leader. */
@@ -18,13 +18,13 @@ export const stalenessStore = new Store<Staleness | undefined>(undefined)
 /** Changes with every change to users and roles. */
 export const authRevisionStore = new Store<number | undefined>(undefined)
 
-let currentAtMs: number | undefined
+let heardMs: number | undefined
 let sentBeats = 0
 let newestSettledBeat = 0
 
 function setStaleness(reason: Staleness['reason'] | undefined): void {
-  if (reason === undefined) currentAtMs = Date.now()
-  if (reason !== stalenessStore.value?.reason) stalenessStore.set(reason && { reason, sinceMs: currentAtMs })
+  if (reason !== 'silent') heardMs = Date.now()
+  if (reason !== stalenessStore.value?.reason) stalenessStore.set(reason && { reason, heardMs })
 }
 
 /** Heartbeats overlap, so that one broken connection does not silence the member. Only the newest result counts. */

@@ -42,18 +42,29 @@ export function Field({ label, initial, type = 'text', ...input }: FieldProps) {
   )
 }
 
-/** @param options labels keyed by value */
+/**
+ * @param options labels keyed by value
+ * @param prompt is shown until the user chooses. Without it, the first option is preselected.
+ */
 export function Select(props: {
   label: string
   name: string
   options: Readonly<Record<string, string>>
   initial?: string | null
+  prompt?: string
 }) {
-  const [value, setValue] = useInput(props.initial ?? Object.keys(props.options)[0])
+  const mustChoose = props.prompt !== undefined
+  const [value, setValue] = useInput(props.initial ?? (mustChoose ? '' : Object.keys(props.options)[0]))
   return (
     <label class="field select">
       {props.label}
-      <select name={props.name} value={value} onChange={(event) => setValue(event.currentTarget.value)}>
+      <select
+        name={props.name}
+        required={mustChoose}
+        value={value}
+        onChange={(event) => setValue(event.currentTarget.value)}
+      >
+        {mustChoose && <option value="">{props.prompt}</option>}
         {Object.entries(props.options).map(([option, text]) => (
           <option key={option} value={option}>
             {text}

@@ -2,6 +2,7 @@
 import { CircleAlert, CircleCheck, Info, type LucideIcon, TriangleAlert } from 'lucide-preact'
 import type { ComponentChildren } from 'preact'
 import { type Bytes, displayText, encodeText, escapeBytes } from '../../../../operations/key-files/bytes.ts'
+import { takeStart } from '../formats/cut.ts'
 import { describeError, isPermissionDenied } from '../formats/errors.ts'
 import { buildPageUrl } from '../formats/page-url.ts'
 import { formatSize } from '../formats/units.ts'
@@ -160,7 +161,7 @@ export function Share({ part, whole }: { part: number; whole: number }) {
 export function KeyText({ bytes }: { bytes: Bytes }) {
   return (
     <code dir="ltr">
-      {escapeBytes(bytes.slice(0, keyBytesShown))}
+      {escapeBytes(takeStart(bytes, keyBytesShown))}
       {bytes.length > keyBytesShown && '…'}
     </code>
   )
@@ -187,7 +188,11 @@ export function folderUrl(prefix: Bytes): string {
 export function Excerpt({ value, size = value.length }: { value: Bytes; size?: number }) {
   return (
     <>
-      <KeyText bytes={value.slice(0, excerptBytes).replace(/\r?\n[ \t]*/g, ' ')} />
+      <KeyText
+        bytes={takeStart(value, excerptBytes)
+          .replace(/\r?\n[ \t]*/g, ' ')
+          .replace(/^ +| +$/g, '')}
+      />
       {size > excerptBytes && <span class="muted">… {formatSize(size)}</span>}
     </>
   )

@@ -16,13 +16,13 @@ const problems: Readonly<Record<Staleness['reason'], string>> = {
 export function StalenessNotice() {
   const staleness = useStore(stalenessStore)
   if (staleness === undefined) return null
-  const { reason, sinceMs } = staleness
+  const { reason, heardMs } = staleness
   return (
     <section class="staleness" aria-label="Connection" aria-live="polite">
       <Notice tone="bad">
         <b>This page may be outdated.</b> Its member {escapeName(session().memberName)} {problems[reason]}.
-        {sinceMs !== undefined && ` The member was last known to be current at ${formatClock(sinceMs)}.`} The console of
-        another member may know more.
+        {reason === 'silent' && heardMs !== undefined && ` Its last response arrived at ${formatClock(heardMs)}.`} The
+        console of another member may know more.
       </Notice>
     </section>
   )

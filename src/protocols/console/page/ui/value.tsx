@@ -26,7 +26,7 @@ export function LongLine({ text }: { text: string }) {
   if (whole || text.length <= lineLengthShown) return <>{text}</>
   return (
     <>
-      {text.slice(0, lineLengthShown)}{' '}
+      {text.slice(0, lineLengthShown).replace(/\p{Surrogate}$/u, '')}{' '}
       <Button onClick={() => setWhole(true)}>Show all {formatQuantity(text.length, 'character')}</Button>
     </>
   )
