@@ -152,6 +152,29 @@ test('the console reports nothing false while links are cut and members fail', {
     assert.equal((await root.cluster.list()).members.length, 3)
   })
 
+  await step('a member that restarts while its peers hang shows Cluster, and serves once they are back', async () => {
+    await serving.kill()
+    for (const peer of [leader, other]) peer.pause()
+    try {
+      await serving.spawn().waitForLine(({ msg }) => msg.startsWith('no quorum: serving only'))
+      await tab.go('cluster')
+      await page.reload()
+      await logIn(tab, rootLogin)
+      await tab.sees('1 of 3', page.locator('.tiles > .bad'))
+      await notice.waitFor()
+      await tab.inspect('restarted-alone')
+      await tab.go('keys/')
+      await tab.sees('has had no quorum since its start')
+    } finally {
+      for (const peer of [leader, other]) peer.resume()
+    }
+    await serving.running.waitForLine(({ msg }) => msg === 'ready to serve client requests')
+    await page.context().clearCookies()
+    await logIn(tab, rootLogin)
+    await tab.go('operate')
+    await tab.sees(live)
+  })
+
   await step('the printed "member add" works, and any browser then offers the start command', async () => {
     await other.kill()
     await tab.click('Replace', tab.row(other.peerUrl))

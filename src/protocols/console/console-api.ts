@@ -51,6 +51,8 @@ export interface ApiOptions extends MemberPorts {
   /** True if the member identifies users by their client certificates. */
   readonly acceptsCertificates: boolean
   readonly isRemoved: () => boolean
+  /** True while a restarted member has not reached a quorum, and serves only the calls that inspect it. */
+  readonly awaitsQuorum: () => boolean
   readonly authRevision: () => number | undefined
   /** Aborted when the member stops serving clients. */
   readonly stopping: AbortSignal
@@ -187,9 +189,9 @@ export class ConsoleApi {
   async #logIn(response: ServerResponse): Promise<UserSession> {
     const { name, password } = await readStringFields(response.req, 'name', 'password')
     const call = new HttpCallContext(response.req, response, undefined)
-    const { host } = this.#options
+    const { host, awaitsQuorum } = this.#options
     const token = await this.#record(routes.login, response, { name }, () =>
-      host.auth.authenticate(name, password, call),
+      host.auth.authenticate(name, password, call, awaitsQuorum() ? 'member' : 'cluster'),
     ).catch((error: unknown) => {
       // etcd gives some rejected logins the code Unknown, which HTTP would report as a fault of the server.
       throw error instanceof RequestError && error.code === Code.Unknown
@@ -302,6 +304,7 @@ export class ConsoleApi {
   async #sendReadableLeases(response: ServerResponse, session: UserSession | undefined): Promise<void> {
     const { host } = this.#options
     await this.#requireUser(routes.readableLeases, response)
+    if (this.#options.awaitsQuorum()) throw new RequestError('NoQuorum')
     const { keys } = host
     const reader = keys.openKeyspaceReader(new HttpCallContext(response.req, response, session?.token), () => {
       if (response.closed) throw new RequestError('Canceled')
@@ -379,6 +382,7 @@ export class ConsoleApi {
       const { memberId } = await readStringFields(response.req, 'memberId')
       request.memberId = memberId
       await this.#require(response, 'admin')
+      if (this.#options.awaitsQuorum()) throw failure(Code.FailedPrecondition, errorTable.NoQuorum.text)
       const member = this.#options.host.cluster.members().find(({ id }) => hexId(id) === memberId)
       if (member === undefined) throw new RequestError('MemberNotFound')
       await act(member)

@@ -45,8 +45,9 @@ export class ConsoleMount {
   readonly #ring = new SampleRing(realClock)
   readonly #eventLog = new EventLog(() => realClock.wallMs())
   readonly #stopping = new AbortController()
-  /** Set once the member serves clients. */
+  /** Set once the client ports are open. */
   #sampling: Timer | undefined
+  #awaitsQuorum = false
   #loaded: Promise<WebConsole> | undefined
 
   constructor(options: MountOptions) {
@@ -54,9 +55,13 @@ export class ConsoleMount {
     this.#readResidentBytes = holdLastReading('the resident memory', process.memoryUsage.rss, options.logger)
   }
 
-  /** Starts sampling, even with `--console=off`, because other members' consoles and `doctor` use the samples. */
-  start(): void {
-    if (this.#stopping.signal.aborted) return
+  /**
+   * Starts sampling, even with `--console=off`, because other members' consoles and `doctor` use the samples.
+   * @param awaitsQuorum true if the ports are open only for inspection. The member calls this again once it serves.
+   */
+  start({ awaitsQuorum }: { readonly awaitsQuorum: boolean }): void {
+    this.#awaitsQuorum = awaitsQuorum
+    if (this.#stopping.signal.aborted || this.#sampling !== undefined) return
     const ring = this.#ring
     this.#options.metrics.connect({
       recentEventLoop: () => (ring.recent?.eventLoopPercent ?? 0) / 100,
@@ -106,6 +111,7 @@ export class ConsoleMount {
           memberName: config.name,
           acceptsCertificates: config.clientTls.clientCertAuth && hasClientTls(config),
           isRemoved: () => host.running?.cluster.isRemoved === true,
+          awaitsQuorum: () => this.#awaitsQuorum,
           authRevision: () => host.running?.machine.auth.revision,
           exposure: describeExposure(config),
           stopping: this.#stopping.signal,

@@ -52,8 +52,11 @@ export class Listeners {
 
   constructor(context: ProcessContext, handlers: Handlers, memberId: bigint, early: EarlyListeners | undefined) {
     const { services, grpc, metrics } = handlers
-    // The gateway's calls pass the same admission as gRPC calls.
-    const client = { ...handlers.client, http: this.#onceServing(handlers.client.http, /^\/v3(?:\/[a-z]+)+$/) }
+    // The calls of the gateway and the console pass the same admission as gRPC calls.
+    const client = {
+      ...handlers.client,
+      http: this.#onceServing(handlers.client.http, /^\/(?:v3(?:\/[a-z]+)+$|ui(?:\/|$))/),
+    }
     const plain = this.#onceServing(handlers.plain)
     const { config, logger } = context
     this.#context = context
@@ -102,7 +105,7 @@ export class Listeners {
     const { logger } = this.#context
     this.#phase = 'binding'
     this.#services.setServing(true)
-    this.#console.start()
+    this.#console.start({ awaitsQuorum: false })
     this.#binding ??= this.#bindClients()
     const bound = await this.#binding
     this.#phase = 'serving'
@@ -120,6 +123,7 @@ export class Listeners {
   async serveWithoutQuorum(): Promise<void> {
     if (this.#isStopped) return
     this.#services.awaitQuorum()
+    this.#console.start({ awaitsQuorum: true })
     this.#binding ??= this.#bindClients()
     await this.#binding
     this.#context.logger.warn('no quorum: serving only endpoint status, member list and snapshot save', {

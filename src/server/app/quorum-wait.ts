@@ -16,6 +16,7 @@ import { connectionHoldMs } from './early-listeners.ts'
 /** Long enough for an election, so that an ordinary restart never opens the ports early. */
 const waitElectionTimeouts = 4
 const connectTimeoutMs = 2_000
+const responseTimeoutMs = 5_000
 /** The margin is for a starting member whose timer is late. */
 const outlastHoldMs = connectionHoldMs + 1_000
 
@@ -46,7 +47,7 @@ export async function waitForLostQuorum(
 }
 
 /**
- * True if a majority of the voters, without `self`, accepts connections from clients. A restarting member accepts them for a while
+ * True if a majority of the voters, without `self`, responds on its client ports. A restarting member opens them for a while
  * without serving, so a voter counts only if it still does after `outlastHold`.
  */
 export async function othersMayServe(
@@ -68,16 +69,26 @@ async function selectListening(voters: readonly Voter[]): Promise<Voter[]> {
 }
 
 async function isListening(urls: readonly string[]): Promise<boolean> {
-  return (await Promise.all(urls.filter(isPeerUrl).map(acceptsConnection))).includes(true)
+  return (await Promise.all(urls.filter(isPeerUrl).map(reactsToRequest))).includes(true)
 }
 
-function acceptsConnection(url: string): Promise<boolean> {
+/**
+ * The kernel also accepts connections for a process that hangs, so the process must react. This member may have no client
+ * certificate, but a port with TLS reacts too, by closing the connection.
+ */
+function reactsToRequest(url: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ ...parsePeerUrl(url).address, lookup, timeout: connectTimeoutMs }).unref()
-    const finish = (accepts: boolean) => (): void => {
+    let isConnected = false
+    const finish = (reacts: boolean): void => {
       socket.destroy()
-      resolve(accepts)
+      resolve(reacts)
     }
-    socket.once('connect', finish(true)).once('timeout', finish(false)).on('error', finish(false))
+    socket.once('connect', () => {
+      isConnected = true
+      socket.setTimeout(responseTimeoutMs).write('GET /version HTTP/1.0\r\n\r\n')
+    })
+    socket.once('timeout', () => finish(false))
+    for (const event of ['data', 'error', 'close']) socket.on(event, () => finish(isConnected))
   })
 }

@@ -96,7 +96,7 @@ test('a member that restarts without a quorum serves only status, members and sn
   )
   await assert.rejects(raw.call(methods.range, { key: 'k', serializable: true }), /no quorum since its start/)
   await assert.rejects(raw.put('k', 'v'), /there is no connection available/)
-  for (const path of ['/health?serializable=true', '/livez'])
+  for (const path of ['/health?serializable=true', '/livez', '/ui/api/session'])
     assert.equal((await fetch(survivor.clientUrl + path)).status, 200)
   for (const path of ['/health', '/readyz', '/version'])
     assert.equal((await fetch(survivor.clientUrl + path)).status, 503)

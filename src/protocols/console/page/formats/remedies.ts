@@ -63,6 +63,7 @@ const rewordings: Readonly<Partial<Record<Reason, string>>> = {
   RequestTooLarge: 'The request exceeds the size limit. Use a smaller value, or raise --max-request-bytes on the members.',
   NoSpace: 'The database is full. Delete unused keys, and compact under Operate. By default, the NOSPACE alarm then clears by itself.',
   NoLeader: 'This member has no leader. Check the members under Cluster.',
+  NoQuorum: 'This member has had no quorum since its start. Until it has one, only the Cluster screen and the snapshot under Operate work.',
   Timeout: timedOut,
   TimeoutDueToLeaderFail: timedOut,
   TimeoutDueToConnectionLost: timedOut,

@@ -33,7 +33,11 @@ export function writeRepeatable<T>(sending: Promise<T>): Promise<T> {
 }
 
 /** These rejections share their code with timeouts. */
-const rejectionTexts: readonly string[] = [errorTable.Unhealthy.text, errorTable.Overloaded.text]
+const rejectionTexts: readonly string[] = [
+  errorTable.Unhealthy.text,
+  errorTable.Overloaded.text,
+  errorTable.NoQuorum.text,
+]
 
 function mayHaveTakenEffect(error: unknown): boolean {
   return isOutcomeUnknown(error) && !rejectionTexts.includes((error as Error).message)
