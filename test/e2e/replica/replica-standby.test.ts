@@ -4,7 +4,7 @@ import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { test } from 'node:test'
-import { Client, op } from '../../../src/client/index.ts'
+import { Client, op, type RpcError } from '../../../src/client/index.ts'
 import { ReplicaPhase } from '../../../src/generated/keelson/replica.ts'
 import { snapshotFileChunks } from '../../../src/operations/backup/snapshot-store.ts'
 import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } from '../../support/archive.ts'
@@ -174,4 +174,18 @@ test('a standby of a wiped source keeps its users, is promoted with warnings, an
     (status) => status.remoteRevision === revision && status.compactionHeldUntilMs === 0,
   )
   await atReplica.kv.compact(revision)
+})
+
+test("a write through a standby fails with the source's own error", { skip: skip || fullFormOnly }, async () => {
+  await using source = await startSource(['--max-request-bytes=10000'])
+  await using replica = await startReplica(source.link.urls, { args: fast })
+  await using atReplica = connect(replica.endpoints)
+  // etcd rejects the first value itself. Its gRPC server rejects the second, with a text that is not in the error table.
+  for (const value of ['v'.repeat(20_000), 'v'.repeat(1_000_000)]) {
+    const { code, message } = await source.client.put('key', value).then(
+      () => assert.fail('the source has accepted the value'),
+      (error: RpcError) => error,
+    )
+    await assert.rejects(atReplica.put('key', value), { code, message })
+  }
 })
