@@ -4,7 +4,7 @@ import { errorTable } from '../../rules/errors.ts'
 import { type ClusterView, findReportedLeader, getMemberDisplayName, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
-import { findHeavyClients } from './load.ts'
+import { explainUnknownLoad, findHeavyClients } from './load.ts'
 import { hoursUp } from './member-metrics.ts'
 import { rankMembers, readFitness } from './sick.ts'
 import {
@@ -90,7 +90,8 @@ function adviseOnSlowDisk(latency: SyncLatency, evidence: Evidence): string {
   const remedy = `${transfer}put the WAL on a dedicated disk: every write waits for it`
   const heavy = findHeavyClients(evidence).find(({ members }) => members.some(({ view }) => view === latency.view))
   if (heavy !== undefined) return `first reduce the load of ${heavy.client.id}. If the disk stays slow, ${remedy}`
-  const areClientsKnown = evidence.clients !== undefined && !('trouble' in evidence.clients)
+  const { clients } = evidence
+  const areClientsKnown = clients !== undefined && explainUnknownLoad(clients, latency.view) === undefined
   // Only Keelson measures the last minute, and only Keelson lists its clients.
   if (areClientsKnown || latency.view.recent === undefined) return remedy
   return `first look for a heavy client with keelsonctl clients. If there is none, ${remedy}`

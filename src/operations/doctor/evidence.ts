@@ -33,7 +33,8 @@ export interface ReplicaEvidence {
 }
 
 /** The heaviest clients, or why they could not be listed. */
-export type ClientEvidence = Pick<ClientListResponse, 'clients' | 'windowSeconds'> | { readonly trouble: string }
+export type ClientEvidence =
+  Pick<ClientListResponse, 'clients' | 'missingMembers' | 'windowSeconds'> | { readonly trouble: string }
 
 export interface Evidence {
   readonly view: ClusterView

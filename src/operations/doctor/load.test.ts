@@ -20,7 +20,7 @@ const slowDisks = [member('a', 40), member('b', 35), member('c', 30)]
 const fastDisks = [member('a', 2), member('b', 2), member('c', 2)]
 
 function listOf(...clients: ClientInfoInit[]): ClientEvidence {
-  return { clients: clients.map((client) => ClientInfo.create(client)), windowSeconds: 10 }
+  return { clients: clients.map((client) => ClientInfo.create(client)), missingMembers: [], windowSeconds: 10 }
 }
 
 function lister(load: number, totalLoad: number): ClientInfoInit {
@@ -94,6 +94,19 @@ test('a client is blamed only for most of the load of a busy member', () => {
 test('without the list of clients, the advice for a slow disk begins with them', () => {
   const disk = diagnose(slowDisks, undefined).find(({ check }) => check === 'disk')
   assert.match(disk?.advice ?? '', /^first look for a heavy client with keelsonctl clients/)
+})
+
+test('a list without the load of a slow member neither clears the clients nor blames its disk', () => {
+  const missingMembers = [{ id: 1n, name: 'a', error: 'the call timed out' }]
+  const rows: [clients: ClientEvidence, cause: RegExp][] = [
+    [{ clients: [], missingMembers, windowSeconds: 10 }, /a has not listed its clients: the call timed out$/],
+    [listOf({ id: 'local', load: 400 * MiB }), /before release 0\.10/],
+  ]
+  for (const [clients, cause] of rows) {
+    const [note, disk] = diagnose(slowDisks, clients)
+    assert.match(note?.finding ?? '', cause)
+    assert.match(disk?.advice ?? '', /^first look for a heavy client with keelsonctl clients/)
+  }
 })
 
 test('a slow leader is advised to move only to a healthy voter whose disk is known to be much faster', () => {

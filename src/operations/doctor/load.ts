@@ -12,7 +12,7 @@ import type { ClientInfo, Traffic } from '../../generated/keelson/clients.ts'
 import { loadOf, type Work } from '../../resources/client-load.ts'
 import { escapeBytes } from '../key-files/bytes.ts'
 import { getMemberDisplayName, type MemberView } from './cluster-view.ts'
-import type { Evidence } from './evidence.ts'
+import type { ClientEvidence, Evidence } from './evidence.ts'
 import { clusterFinding, type Finding } from './finding.ts'
 import { isStrained } from './strain.ts'
 
@@ -58,19 +58,40 @@ function isBlocked({ blockedSeconds, notBlockedOn }: ClientInfo): boolean {
   return blockedSeconds > 0 && notBlockedOn.length === 0
 }
 
+/**
+ * Returns why the clients' shares of this member's load are unknown, or undefined if they are known. An overloaded
+ * member is the most likely to be missing from the list.
+ */
+export function explainUnknownLoad(listed: ClientEvidence, { member }: MemberView): string | undefined {
+  if ('trouble' in listed) return listed.trouble
+  if (listed.clients.some(({ load, memberLoads }) => load > 0 && memberLoads.length === 0))
+    return "a member before release 0.10 has responded, which does not report each member's load"
+  const missing = listed.missingMembers.find(({ id }) => id === member.id)
+  return missing && `${getMemberDisplayName(member)} has not listed its clients: ${missing.error}`
+}
+
 export function load(evidence: Evidence): readonly Finding[] {
-  const { view, clients: listed } = evidence
+  const { view: cluster, clients: listed } = evidence
   if (listed === undefined) return []
-  if ('trouble' in listed) {
-    if (!view.members.some((each) => isStrained(each) || hasBusyThread(each))) return []
-    const finding = `a member is busy or slow, but the clients cannot be listed: ${listed.trouble}`
-    return [clusterFinding(check, 'note', finding, 'one client may be the cause: a user with the root role sees which')]
-  }
+  const unknown = cluster.members.filter(
+    (view) => view.status !== undefined && explainUnknownLoad(listed, view) !== undefined,
+  )
+  const busy = unknown.find((view) => isStrained(view) || hasBusyThread(view))
+  const notes = busy === undefined ? [] : [describeUnknownLoad(listed, busy)]
+  if ('trouble' in listed) return notes
   const findings = [
     ...findHeavyClients(evidence).map((heavy) => describeHeavyClient(heavy, listed.windowSeconds)),
+    ...notes,
     ...describeBlocks(listed.clients.filter(isBlocked)),
   ]
-  return findings.length > 0 ? findings : [clusterFinding(check, 'ok', "no client causes most of a busy member's load")]
+  if (findings.length > 0 || unknown.length > 0) return findings
+  return [clusterFinding(check, 'ok', "no client causes most of a busy member's load")]
+}
+
+function describeUnknownLoad(listed: ClientEvidence, view: MemberView): Finding {
+  const finding = `a member is busy or slow, but its heaviest client is unknown: ${explainUnknownLoad(listed, view)}`
+  const advice = 'one client may be the cause: run keelsonctl clients as a user with the root role'
+  return clusterFinding(check, 'note', finding, advice)
 }
 
 function describeHeavyClient({ client, members }: HeavyClient, seconds: number): Finding {
