@@ -91,7 +91,7 @@ export class Namespace {
    * Runs `work`, applies its writes atomically, and returns its result. If another write changes one of its keys first,
    * `work` is called again, so it must have no side effects. If `work` throws, nothing is written. `timeoutMs` applies to
    * each request, and `signal` to the whole transaction.
-   * @throws an error for which `isTransient` is true if the writes may or may not have been applied
+   * After an error for which `isTransient` is true, an abort or the client's `close`, the writes may have been applied.
    */
   async transact<T>(work: TransactionWork<T>, options: CallOptions = {}): Promise<T> {
     checkArgument('the function of a transaction', work, must.function)

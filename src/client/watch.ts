@@ -120,7 +120,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /**
    * Starts the watch, and resolves once a member has created it. The loop then delivers every later write, however late it
    * begins. Like the loop, this method waits through an outage.
-   * @param options `signal`: stops waiting, but does not close the watch
+   * @param options `signal`: stops waiting, and closes the watch unless its loop has begun. It has no effect afterwards
    * @throws the error that the loop would throw, a signal's reason, or `Canceled` if the watch is closed first
    */
   async ready(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<this> {
@@ -128,6 +128,8 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
     try {
       if ((await abortable(this.#start().first, signal)).done !== true) return this
     } catch (error) {
+      // After `await client.watch(key).ready({ signal })` has thrown, the caller has no watch that it could close.
+      if (!this.#iterated) this.close()
       throw this.#transport.explain(error, WatchService.methods.watch, this.#range, { signal })
     }
     this.#options.signal?.throwIfAborted()

@@ -163,18 +163,20 @@ section('1.3 watch.ready of the TypeScript client', { ownServer: true }, (behavi
     relay.cut()
     const stop = new AbortController()
     const reason = new Error('enough')
-    const [closed, kept] = [remote.watch('key'), remote.watch('key')]
+    const [closed, abandoned, kept] = [remote.watch('key'), remote.watch('key'), remote.watch('key')]
+    const batches = kept[Symbol.asyncIterator]()
+    const next = batches.next()
     const failures = [
       assert.rejects(closed.ready(), { reason: 'Canceled' }),
+      assert.rejects(abandoned.ready({ signal: stop.signal }), reason),
       assert.rejects(kept.ready({ signal: stop.signal }), reason),
       assert.rejects(remote.watch('key', { signal: stop.signal }).ready(), reason),
     ]
     closed.close()
     stop.abort(reason)
     await Promise.all(failures)
-    const batches = kept[Symbol.asyncIterator]()
-    const next = batches.next()
     relay.restore()
+    await assert.rejects(abandoned.ready(), { reason: 'Canceled' })
     await kept.ready()
     await store.put('key', 'value')
     assert.equal(String((await next).value?.events[0]?.kv.value), 'value')
