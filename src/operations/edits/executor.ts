@@ -135,7 +135,9 @@ class Execution<T extends Transaction> {
       round.unshift(
         ...results.flatMap((result, i) => (result.status === 'fulfilled' ? result.value : sent.slice(i, i + 1))),
       )
-      for (const result of results) if (result.status === 'rejected') throw result.reason
+      const errors = results.filter((result) => result.status === 'rejected').map(({ reason }): unknown => reason)
+      // An unknown outcome comes first, because the report of any other error claims to know what was written.
+      if (errors.length > 0) throw errors.find((error) => error instanceof UnknownOutcome) ?? errors[0]
     }
   }
 
