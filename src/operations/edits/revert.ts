@@ -67,6 +67,10 @@ export async function revertFromHistory(context: RevertContext, revert: Revert):
   let old = earlierCopy === undefined ? useHistory(context, revert) : useCopy(context, revert, earlierCopy, false)
   if (isAtomic) {
     context.review(first.preview)
+    if (!first.preview.knowsReleasedLocks && discardsValues(first.preview))
+      context.notify(
+        'Warning: this member runs release 0.9, which does not name the later writes that a revert discards.',
+      )
     if (!old.isCopy && first.preview.hazard !== '') old = await protectOldValues(context, revert, copies)
     const result = await revertAtomically(context, first, old)
     if (result !== undefined) return result
@@ -147,10 +151,13 @@ async function* previewWithProgress({ cluster }: RevertContext, revert: Revert):
   }
 }
 
+function discardsValues({ changes }: EditResponse): boolean {
+  return changes.some(({ action }) => action === Action.Update || action === Action.Delete)
+}
+
 /** Only a member can tell which values were moved, and only while it has the history and can plan each key. */
 async function markMovedKeys(context: RevertContext, revert: Revert, preview: EditResponse): Promise<EditResponse> {
-  const discards = preview.changes.some(({ action }) => action === Action.Update || action === Action.Delete)
-  if (!discards || revert.key === '') return preview
+  if (!discardsValues(preview) || revert.key === '') return preview
   const moved = new Set<string>()
   try {
     for await (const { changes } of previewWithProgress(context, revert))

@@ -139,5 +139,8 @@ test(
     await using server = await KeelsonProcess.start({ dataDir: testDirectory(t), program: release })
     await checkLeaseRule(t, server.endpoint, '/app/')
     await checkReleasedLocks(t, server.endpoint, '/locks/')
+    // That member names no losses either, so the lack of a warning must not look like a harmless revert.
+    const dryRun = ['revert', '/locks/', '--to-revision=1', '--dry-run', `--endpoints=${server.endpoint}`]
+    assert.match((await runKeelsonctl(dryRun)).stderr, /release 0\.9, which does not name the later writes/)
   },
 )
