@@ -83,6 +83,41 @@ test('the undo of a rename names the one key whose old name a later deletion kee
   assert.match(await lossesOf(store, undo(revision)), /^This can leave 1 key under neither name.*: "v2\/b"\.$/)
 })
 
+test('a revert names a key that was renamed into the prefix, and again within it', async () => {
+  const store = await EditedStore.open({ 'v1/a': '1' })
+  const { revision } = store
+  await store.edit(rename)
+  await store.edit({ case: 'rename', value: { from: 'v2/a', to: 'v2/b', prefix: false } })
+  assert.match(await lossesOf(store, revert('v2/', revision)), /^This can leave 1 key under neither name.*: "v2\/b"\./)
+  assert.doesNotMatch(await lossesOf(store, revert('v2/', revision + 1)), /neither/)
+})
+
+test('an undo of several parts keeps the second write of a key, which no edit makes', async () => {
+  const store = await EditedStore.open({ a: 'old' })
+  const first = store.revision + 1
+  store.put('a', 'mistake')
+  store.put('b', 'mistake')
+  store.put('a', 'another client')
+  const alsoUndo = [first + 1, first + 2]
+  await store.edit(undo(first, { alsoUndo }))
+  assert.deepEqual(await store.read(), { a: 'another client' })
+  const overwriting = undo(first, { alsoUndo, overwriteLaterWrites: true })
+  assert.equal(await lossesOf(store, overwriting), 'This discards later writes to 1 key: "a".')
+  await store.edit(overwriting)
+  assert.deepEqual(await store.read(), { a: 'old' })
+})
+
+test('a rename overwrites nothing if its preview is of a revision that the store does not have', async () => {
+  const store = await EditedStore.open(folder)
+  const batches = await store.preview(rename)
+  store.put('v2/a', 'never previewed')
+  for (const planRevision of [store.revision + 1, -1]) {
+    const writing = store.write(batches.map((batch) => ({ ...batch, planRevision })))
+    await assert.rejects(writing, new RegExp(`plan_revision is ${planRevision}, but .*preview again`))
+  }
+  assert.deepEqual(await store.read(), { ...folder, 'v2/a': 'never previewed' })
+})
+
 test('a rename names the locks that it ends, and a copy the keys that will expire', async () => {
   const store = await EditedStore.open(folder)
   store.put('v1/lock/1', '', 1n)

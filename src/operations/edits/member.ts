@@ -83,6 +83,9 @@ async function createPlan(
 ): Promise<Planned> {
   const { edit, namespaceBytes, planRevision } = request
   const reader = await member.openReader()
+  // No write is newer than a future revision, so nothing would be protected. A restored cluster can be behind a preview.
+  if (planRevision < 0 || planRevision > reader.revision)
+    throw invalid(`plan_revision is ${planRevision}, but the cluster is at revision ${reader.revision}: preview again`)
   const batched = edit !== undefined && edit.case !== 'import' && edit.value.batched
   const plan = new EditPlan(member.requestBytesMax - reservedBytes, { batched, namespaceBytes })
   let newerKey: string | undefined

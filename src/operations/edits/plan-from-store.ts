@@ -57,6 +57,9 @@ interface Restoration {
   readonly isLaterWrite: boolean
 }
 
+/** Returns undefined for a key that the revert does not cover. */
+type FindRestoration = (slot: number) => Restoration | undefined
+
 async function planRevert({ reader, plan, isPreview, onCovered }: Planning, revert: Revert): Promise<void> {
   const { index } = reader
   const { revision } = revert
@@ -70,7 +73,7 @@ async function planRevert({ reader, plan, isPreview, onCovered }: Planning, reve
     ? selectUndoneWrites(reader, revert)
     : (slot: number): Restoration => ({ revision, isLaterWrite: reader.lastWriteOf(slot) > revision + 1 })
   const keepLaterWrites = revert.undo && !revert.overwriteLaterWrites
-  const isMove = createMoveCheck(reader, span, keepLaterWrites)
+  const isMove = createMoveCheck(reader, span, findRestoration, keepLaterWrites)
   const read = async ({ key, ...restoration }: Restoration & { readonly key: string }) => {
     const [now, old] = await Promise.all([reader.get(key), reader.get(key, restoration.revision)])
     const writes = isPreview && now !== undefined ? [now.createRevision, now.modRevision] : []
@@ -108,11 +111,11 @@ async function planRevert({ reader, plan, isPreview, onCovered }: Planning, reve
   }
 }
 
-/** An undo returns each key that the undone revisions wrote to its state before the first of them. */
-function selectUndoneWrites(
-  reader: KeyspaceReader,
-  { revision, alsoUndo }: Revert,
-): (slot: number) => Restoration | undefined {
+/**
+ * An undo returns each key that the undone revisions wrote to its state before the first of them. An edit writes each key once,
+ * so a second write is a later write, even in a revision that was taken for a part of the edit.
+ */
+function selectUndoneWrites(reader: KeyspaceReader, { revision, alsoUndo }: Revert): FindRestoration {
   const undone = new Set([revision + 1, ...alsoUndo])
   let last = 0
   for (const each of undone) {
@@ -121,13 +124,11 @@ function selectUndoneWrites(
     last = Math.max(last, each)
   }
   return (slot) => {
-    let restoration: Restoration | undefined
-    let isLaterWrite = reader.lastWriteOf(slot) > last
+    let first: number | undefined
     for (let write = reader.lastWriteOf(slot, last); write > revision; write = reader.lastWriteOf(slot, write - 1)) {
-      if (undone.has(write)) restoration = { revision: write - 1, isLaterWrite }
-      else isLaterWrite = true
+      if (undone.has(write)) first = write
     }
-    return restoration
+    return first === undefined ? undefined : { revision: first - 1, isLaterWrite: reader.lastWriteOf(slot) > first }
   }
 }
 
@@ -140,16 +141,20 @@ function selectUndoneWrites(
 function createMoveCheck(
   reader: KeyspaceReader,
   span: KeySpan,
+  findRestoration: FindRestoration,
   keepLaterWrites: boolean,
 ): (key: string, revision: number) => Promise<boolean> {
   const { index } = reader
-  const staysMissing = (key: string, revision: number): boolean => {
+  const staysMissing = (key: string): boolean => {
     // The result must not reveal whether a key exists that the caller may not read.
     if (reader.readablePartsOf({ from: key, to: `${key}\0` }).length === 0) return true
     const slot = index.find(key)
-    if (slot >= 0 && index.visibleRecordAt(slot, reader.revision) !== notFound) return false
-    const isCovered = key >= span.from && (span.to === undefined || key < span.to)
-    return !isCovered || (keepLaterWrites && reader.lastWriteOf(slot) > revision)
+    if (slot < 0) return true
+    if (index.visibleRecordAt(slot, reader.revision) !== notFound) return false
+    const isInSpan = key >= span.from && (span.to === undefined || key < span.to)
+    const restoration = isInSpan ? findRestoration(slot) : undefined
+    if (restoration === undefined || (keepLaterWrites && restoration.isLaterWrite)) return true
+    return index.visibleRecordAt(slot, restoration.revision) === notFound
   }
   const inspect = async (revision: number): Promise<(key: string) => boolean> => {
     const byNewName = new Map<string, boolean>()
@@ -159,7 +164,7 @@ function createMoveCheck(
       const write = await reader.readWrite(revision, sub)
       if (write === undefined) break
       if (write.version === 0) {
-        const isMissing = staysMissing(write.key, revision)
+        const isMissing = staysMissing(write.key)
         isAnyMissing ||= isMissing
         if (lastPut !== undefined) byNewName.set(lastPut, isMissing)
       }

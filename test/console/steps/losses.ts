@@ -102,4 +102,20 @@ export const lossSteps: Steps = {
     assert.equal(Object.keys(await stored(client, '/parts/')).join(' '), 'v1/a v1/b v1/c v1/late')
     await client.kv.delete('/parts/', { prefix: true })
   },
+
+  async "an undo of all parts lists each part first, because one may be another client's write"({ tab, client }) {
+    const fill = (folder: string, count: number) =>
+      write(client, Object.fromEntries(Array.from({ length: count }, (_, i) => [`${folder}${i}`, 'v'])))
+    await fill('/guess/mine/', 128)
+    const theirs = await fill('/guess/theirs/', 2)
+    await tab.go('changes//guess/')
+    await tab.click('Undo', tab.row('/guess/mine/0'))
+    await tab.click('Undo all parts instead')
+    await tab.sees("may be another client's", tab.dialog)
+    const part = tab.dialog.getByRole('region', { name: 'Revisions to undo' }).locator('tbody tr').last()
+    await tab.sees(String(theirs), part)
+    await tab.sees(/2 keys.*\/guess\/theirs\/0/, part)
+    await tab.inspect('undo-all-parts')
+    await tab.click('Close', tab.dialog)
+  },
 }

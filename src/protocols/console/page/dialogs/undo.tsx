@@ -7,8 +7,10 @@ import { type ChangedRevision, type ChangesResponse, routes } from '../../messag
 import { formatQuantity } from '../formats/units.ts'
 import { decodeBase64, int64ToNumber } from '../server/etcd.ts'
 import { call, session } from '../server/requests.ts'
+import { AuthorOf, useAuthors } from '../ui/author.tsx'
 import { openDialog } from '../ui/dialog.tsx'
 import { Button, KeyText } from '../ui/parts.tsx'
+import { Table } from '../ui/table.tsx'
 import { confirmationText, EditDialog, type Plan } from './preview.tsx'
 
 /** Returns the deepest folder that contains all keys of the change, but no folder above `path`. */
@@ -92,12 +94,38 @@ function findCommonFolder(a: Bytes, b: Bytes): Bytes {
   return a.slice(0, a.slice(0, length).lastIndexOf('/') + 1)
 }
 
+/** The parts are a guess, so the user must see what each one wrote, and who wrote it. */
+function PartList({ parts }: { parts: readonly Part[] }) {
+  const authors = useAuthors(parts.map(({ change }) => change.revision))
+  const columns = {
+    Revision: ({ revision }: Part) => revision,
+    Keys: ({ count, keys: [first = ''] }: Part) => (
+      <>
+        {formatQuantity(count, 'key')}, starting with <KeyText bytes={first} />
+      </>
+    ),
+    ...(session().admin && {
+      Author: ({ change }: Part) => <AuthorOf revision={change.revision} load={authors} brief />,
+    }),
+  }
+  return (
+    <>
+      <p>
+        These revisions are grouped only by their size, folder and time, so one of them may be another client's write.
+        Check each of them. If one does not belong, close this dialog and undo the others one by one.
+      </p>
+      <Table label="Revisions to undo" rows={parts} columns={columns} empty="There are no revisions." />
+    </>
+  )
+}
+
 export function Undo({ change }: { change: ChangedRevision }) {
   const revision = int64ToNumber(change.revision)
   const plan = async (signal: AbortSignal): Promise<Plan> => {
     const own = summarize(await readRevision(revision, '', signal))
     const parts = await readParts(own, signal)
-    const undoAll = () => openDialog(<EditDialog title={`Undo ${listRevisions(parts)}`} plan={() => planUndo(parts)} />)
+    const planAll = () => planUndo(parts, <PartList parts={parts} />)
+    const undoAll = () => openDialog(<EditDialog title={`Undo ${parts.length} revisions`} plan={planAll} />)
     const otherParts = parts.length > 1 && (
       <>
         <p>
