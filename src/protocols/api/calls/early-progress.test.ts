@@ -8,7 +8,7 @@ import { reportedWatchersMax } from '../../../state/mvcc/watch/watch-stream.ts'
 import { watchHandlers } from '../services/watch.ts'
 import { earlyProgressMs, notificationsAtOnce, notificationsPerSecond, slowdownMax } from './early-progress.ts'
 
-async function start() {
+async function start(metadata: Record<string, string> = {}) {
   const testStore = await TestStore.open()
   const hub = new WatchHub(testStore.store, { fragmentBytes: 1_000_000, onFailure: assert.ifError })
   const timers = new FakeTimers()
@@ -18,7 +18,7 @@ async function start() {
     hub.flush()
   }
   const open = (...watches: { key: string; progressNotify?: boolean; startRevision?: number }[]) => {
-    const stream = new FakeStream<WatchRequest, WatchResponseInit>()
+    const stream = new FakeStream<WatchRequest, WatchResponseInit>(metadata)
     handlers.watch(stream)
     for (const value of watches) stream.send(WatchRequest.create({ requestUnion: { case: 'createRequest', value } }))
     /** The responses since the last call, apart from those to requests. */
@@ -58,6 +58,18 @@ test('after a progress request, a watcher hears of each revision until its clien
   client.requestProgress()
   put('nodes')
   assert.deepEqual(client.take(), ['0: progress 6'])
+})
+
+test("the periodic requests of Keelson's client cause no notifications, but those that its proxy relays do", async () => {
+  const { timers, put, open } = await start({ 'user-agent': 'grpc-node-js/1.14.0', 'client-api-version': '3.7' })
+  const client = open(pods)
+  const requestAfter = (ms: number) => {
+    timers.pass(ms)
+    client.requestProgress()
+    put('nodes')
+    return client.take()
+  }
+  assert.deepEqual([0, 5000, 100, 5000].map(requestAfter), [[], [], ['0: progress 4'], []])
 })
 
 test('only the watchers that were created with progress_notify on the requesting stream are notified', async () => {

@@ -10,6 +10,10 @@
  * revision. The limit falls while several streams wait, because a heavy write load then outdates most notifications before
  * a read needs them. The more resources are read under such a load, the closer their wait comes to the client's own period.
  *
+ * Keelson's client requests progress by itself every few seconds, on each quiet watch. Such a request must not cause
+ * notifications, which the application has not asked for, and which would use up the rate limit. The gRPC proxy relays the
+ * API server's requests with the same client, so a request of that client counts if it closely follows another.
+ *
  * Notifying a watcher when its resource's revision is read would need fewer messages. But it would depend on Kubernetes'
  * keys, and help only if the read and the watch are at the same member.
  */
@@ -19,6 +23,8 @@ import type { Timer, Timers } from './service.ts'
 
 /** The API server's period, and a margin for its timer. */
 export const earlyProgressMs = 110
+/** Longer than the API server's period, and shorter than the pauses between the requests that Keelson's client or proxy makes by itself. */
+const closeRequestMs = 500
 export const notificationsPerSecond = 250
 /** The limit is divided by the number of streams that wait, up to this many. */
 export const slowdownMax = 4
@@ -31,6 +37,7 @@ export class EarlyProgress {
   readonly #timers: Timers
   readonly #bucket = new TokenBucket(notificationsAtOnce, notificationsPerSecond / 1000)
   readonly #untilMs = new WeakMap<Stream, number>()
+  readonly #requestedMs = new WeakMap<Stream, number>()
   /** The streams that may have a revision to report, in the order of their turns. */
   readonly #due = new Set<Stream>()
   /** Set while the rate limit is exceeded. */
@@ -40,8 +47,12 @@ export class EarlyProgress {
     this.#timers = timers
   }
 
-  onProgressRequest(stream: Stream): void {
-    this.#untilMs.set(stream, this.#timers.nowMs() + earlyProgressMs)
+  onProgressRequest(stream: Stream, isFromKeelsonClient: boolean): void {
+    const nowMs = this.#timers.nowMs()
+    const pauseMs = nowMs - (this.#requestedMs.get(stream) ?? Number.NEGATIVE_INFINITY)
+    this.#requestedMs.set(stream, nowMs)
+    if (isFromKeelsonClient && pauseMs >= closeRequestMs) return
+    this.#untilMs.set(stream, nowMs + earlyProgressMs)
     this.#enqueue(stream)
   }
 
