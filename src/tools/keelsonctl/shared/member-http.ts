@@ -102,7 +102,8 @@ export async function fetchCertificate(
     socket.on('timeout', () => fail(new Error(`no certificate within ${timeoutMs} ms`)))
     socket.on('secureConnect', () => {
       const { subject, valid_from, valid_to } = socket.getPeerCertificate()
-      socket.destroy()
+      // `destroy` would discard the handshake's last message, and the member would log a rejected connection.
+      socket.destroySoon()
       resolve({
         subject: [subject?.CN ?? ''].flat().join(', '),
         validFromMs: Date.parse(valid_from),
