@@ -191,6 +191,19 @@ test('a peer that has not started yet causes a warning only after ten seconds', 
   await one.until(hasWarned)
 })
 
+test('a peer that has not joined yet causes a warning only after ten seconds, and logs none', { timeout }, async () => {
+  let nowMs = 0
+  const one = await TestMember.start({ id: 1n, clock: { ...realClock, monotonicMs: () => nowMs } })
+  const joining = await TestMember.start({ id: 0n, clusterId: 0n })
+  one.transport.setPeer(2n, [joining.url])
+  const warningsOf = ({ lines }: TestMember): string[] => lines.filter((line) => line.includes('"level":"warn"'))
+  await one.until(() => one.hasLogged('412 member ID mismatch'))
+  assert.deepEqual(warningsOf(one), [])
+  nowMs = 10_000
+  await one.until(() => warningsOf(one).some((line) => line.includes('412 member ID mismatch')))
+  assert.deepEqual(warningsOf(joining), [])
+})
+
 test('a rejected client that keeps sending is disconnected', { timeout }, async () => {
   const one = await TestMember.start({ id: 1n, limits: { connectMs: 100 } })
   const socket = connect({ host: '127.0.0.1', port: one.port })

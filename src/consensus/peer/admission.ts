@@ -48,7 +48,9 @@ export class PeerAdmission {
     }
     if (rejection === undefined) return undefined
     unidentified.receiveFailures++
-    log.warn(rejection === clusterMismatch ? 'request cluster ID mismatch' : 'rejected a peer request', {
+    // A member is added before its process learns of that, so the peers of a joining process always call too early.
+    const level = self.clusterId === 0n ? 'debug' : 'warn'
+    log[level](rejection === clusterMismatch ? 'request cluster ID mismatch' : 'rejected a peer request', {
       'remote-peer-id': hexId(handshake.memberId),
       'remote-cluster-id': hexId(handshake.clusterId),
       'local-cluster-id': hexId(self.clusterId),

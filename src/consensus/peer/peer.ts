@@ -5,7 +5,7 @@ import type { Clock } from '../../platform/io/clock.ts'
 import type { Entropy } from '../../platform/io/entropy.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { BackOff } from './back-off.ts'
-import { clusterMismatch, processMismatch, removedMember } from './handshake.ts'
+import { clusterMismatch, memberMismatch, processMismatch, removedMember } from './handshake.ts'
 import { type Candidate, LearnedAddress, type Source } from './learned-address.ts'
 import { type DialFailure, OutgoingStream, type StreamKind, streamKinds } from './outgoing-stream.ts'
 import type { PeerLimits } from './peer-limits.ts'
@@ -255,6 +255,8 @@ export class Peer {
   /** Logs a repeated failure only once, not on every attempt. */
   #onFailed(kind: StreamKind, { reason, status, connectionRefused, code }: DialFailure): void {
     const { log, clock, onRemoved } = this.#options
+    // A process that has not joined yet rejects the ID that it is about to get.
+    const mayBeStarting = absenceCodes.has(code) || reason.endsWith(memberMismatch.text)
     const learned = this.#candidate[kind]
     this.#candidate[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
     if (this.#candidate[kind] === undefined) this.#urlIndex[kind]++
@@ -264,7 +266,7 @@ export class Peer {
       const { address } = learned
       log.debug('failed to connect to a learned address', { ...this.#logFields(), address, error: reason })
       if (connectionRefused || status === processMismatch.status) this.#learned.onAbsent(learned)
-    } else if (absenceCodes.has(code) && clock.monotonicMs() < this.#graceUntilMs) {
+    } else if (mayBeStarting && clock.monotonicMs() < this.#graceUntilMs) {
       log.debug('failed to connect to remote peer', { ...this.#logFields(), error: reason })
     } else if (reason !== this.#lastFailure) {
       this.#lastFailure = reason
