@@ -75,6 +75,20 @@ export const loginSteps: Steps = {
     assert.doesNotMatch(await tab.page.locator('main').innerText(), new RegExp(`vault|${hidden}`))
   },
 
+  async 'Locks does not tell a limited user that no lock is held at all'({ tab, cluster }) {
+    await using root = connect(cluster, rootLogin)
+    const { id: leaseId } = await root.leases.grant(3600)
+    await root.kv.put(`vault/lock/${leaseId.toString(16)}`, '', { leaseId })
+    await tab.go('locks/')
+    await tab.sees('No lock is held and no election is running among the keys that you may read.')
+  },
+
+  async 'a failed logout says that the user may still be logged in'({ tab }) {
+    await tab.page.route('**/api/logout', (route) => route.abort(), { times: 1 })
+    await tab.click('Log out')
+    await tab.sees('you may still be logged in')
+  },
+
   async 'Disconnect and Unblock leave a block that another administrator has set meanwhile'({ tab, cluster }) {
     await using root = connect(cluster, rootLogin)
     await using ann = connect(cluster, annLogin)

@@ -37,6 +37,9 @@ export function Login() {
   )
 }
 
+/** The error stays until the next attempt, so it describes the logout, and not the member, which may recover. */
+const logoutFailure = 'The logout was not confirmed, so you may still be logged in. Try again.'
+
 export function Logout() {
   const { error, onSubmit } = useSubmit(() => call(routes.logout).then(clearPage))
   return (
@@ -44,7 +47,7 @@ export function Logout() {
       <button type="submit" class="button quiet">
         <LogOut /> Log out
       </button>
-      <Failure error={error} />
+      <Failure error={error && new Error(logoutFailure, { cause: error })} />
     </form>
   )
 }

@@ -125,7 +125,9 @@ export function LocksScreen({ path }: PageLocation) {
           locks ? (
             shown.map((lock) => <Queue key={lock.name} lock={lock} />)
           ) : (
-            <Empty icon={LockOpen}>No lock is held and no election is running.</Empty>
+            <Empty icon={LockOpen}>
+              No lock is held and no election is running{!session().admin && ' among the keys that you may read'}.
+            </Empty>
           )
         }
       </Loaded>
