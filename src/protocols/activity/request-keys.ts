@@ -17,6 +17,8 @@ export interface KeyAccess {
 interface KeyFields extends Partial<TxnRequest>, Partial<Pick<EditRequest, 'edit'>> {
   readonly key?: string
   readonly rangeEnd?: string
+  readonly countOnly?: boolean
+  readonly keysOnly?: boolean
   readonly value?: Buffer
   readonly prefix?: string
   /** The name of a lock or an election if the request has a `lease`. Other requests use this field for users and roles. */
@@ -34,7 +36,9 @@ interface KeyFields extends Partial<TxnRequest>, Partial<Pick<EditRequest, 'edit
  * @param amount what the request has added to the measure
  */
 export function pickKey(request: unknown, measure: Measure, amount: number): KeyAccess | undefined {
-  const { events } = (request ?? {}) as KeyFields
+  const fields = (request ?? {}) as KeyFields
+  if (isProbe(fields)) return undefined
+  const { events } = fields
   if (events !== undefined) {
     const key = events[Math.floor(Math.random() * events.length)]?.kv?.key
     return key === undefined ? undefined : { key }
@@ -52,6 +56,14 @@ export function pickKey(request: unknown, measure: Measure, amount: number): Key
     operations,
     (access) => sentBytes(access) + (ranges.has(access) ? returnedBytes / ranges.size : 0),
   )
+}
+
+/**
+ * True for a read that only asks for the revision or checks a member's health. Archivers and standbys send such reads
+ * all the time, with the placeholder key `\0` or `\0\0`.
+ */
+function isProbe({ key, rangeEnd, countOnly, keysOnly }: KeyFields): boolean {
+  return (countOnly === true || keysOnly === true) && rangeEnd === '' && (key === '\0' || key === '\0\0')
 }
 
 function filterOrAll<T>(items: readonly T[], isPreferred: (item: T) => boolean): readonly T[] {
