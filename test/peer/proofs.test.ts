@@ -53,6 +53,19 @@ test('members with a shared secret exchange messages and calls, and reconnect af
   assert.deepEqual(calls, ['change of 2', 'change of 2'])
 })
 
+test('a rejected proof causes a warning only after ten seconds', { timeout }, async () => {
+  let nowMs = 0
+  const one = await TestMember.start({ id: 1n, secret })
+  const clock = { ...realClock, monotonicMs: () => nowMs }
+  const two = await TestMember.start({ id: 2n, secret: Buffer.from('another secret of some length'), clock })
+  two.transport.setPeer(1n, [one.url])
+  const hasWarned = (): boolean => two.lines.some((line) => line.includes('"level":"warn"') && line.includes('"401 '))
+  await two.until(() => two.hasLogged('401 the caller does not prove'))
+  assert.equal(hasWarned(), false)
+  nowMs = 10_000
+  await two.until(hasWarned)
+})
+
 test('a caller without the secret cannot impersonate any member', { timeout }, async () => {
   const { calls, rpc } = rpcs()
   const one = await TestMember.start({ id: 1n, secret, handlers: { rpc } })

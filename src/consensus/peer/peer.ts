@@ -256,7 +256,8 @@ export class Peer {
   #onFailed(kind: StreamKind, { reason, status, connectionRefused, code }: DialFailure): void {
     const { log, clock, onRemoved } = this.#options
     // A process that has not joined yet rejects the ID that it is about to get.
-    const mayBeStarting = absenceCodes.has(code) || reason.endsWith(memberMismatch.text)
+    // The first streams to a peer get a 401, because they are dialed before the peer's challenge is known.
+    const mayBeStarting = absenceCodes.has(code) || reason.endsWith(memberMismatch.text) || status === 401
     const learned = this.#candidate[kind]
     this.#candidate[kind] = learned === undefined ? this.#learned.candidateFor(this.urlFor(kind)) : undefined
     if (this.#candidate[kind] === undefined) this.#urlIndex[kind]++
