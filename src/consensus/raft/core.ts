@@ -158,7 +158,8 @@ export class Core {
     if (this.leader !== noMember) this.timer.onLeaderSeen()
     const name = state.role === 'preCandidate' ? 'pre-candidate' : state.role
     // A member repeats its pre-vote while it waits for its peers, and follows nobody at each start and each election.
-    const isRoutine = state.role === previousRole && state.role !== 'candidate' && this.leader === noMember
+    // When a follower learns of a leader, the application logs that leader.
+    const isRoutine = state.role === previousRole && state.role !== 'candidate'
     this.logEvent(
       isRoutine ? 'debug' : 'info',
       `became ${name}`,
@@ -173,7 +174,10 @@ export class Core {
 
   configure(config: Configuration): void {
     this.#config = config
-    this.logEvent('info', 'switched to configuration', { voters: config.toConfState().voters })
+    const { voters, learners } = config.toConfState()
+    // A member that joins has no voters until it receives the cluster's state.
+    const level = voters.length === 0 ? 'debug' : 'info'
+    this.logEvent(level, 'switched to configuration', learners.length === 0 ? { voters } : { voters, learners })
   }
 
   voteFor(candidate: MemberId): void {

@@ -210,7 +210,7 @@ export type { LogFormat, LogSink }
 
 /** A log line that the caller writes once it has a logger. */
 export interface DeferredLogLine {
-  readonly level: 'info' | 'warn' | 'fatal'
+  readonly level: 'debug' | 'info' | 'warn' | 'fatal'
   readonly msg: string
   readonly fields: { readonly [name: string]: unknown }
 }

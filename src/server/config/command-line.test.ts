@@ -187,7 +187,7 @@ test('an environment variable applies if its flag is absent, unless it is empty'
   assert.equal(config.name, 'a')
   assert.equal(config.maxTxnOps, 5)
   assert.equal(config.dataDir, 'a.etcd')
-  const used = 'info recognized and used environment variable'
+  const used = 'debug recognized and used environment variable'
   assert.ok(config.lines.includes(`${used} {"variable-name":"ETCD_NAME","variable-value":"a"}`))
 })
 

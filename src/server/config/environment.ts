@@ -75,7 +75,7 @@ export function readEnvironment(
       variables.set(name, { name, text, sourceName })
       if (/^(["']).*\1\r?$|\r$/s.test(text)) log.push(strayQuotesWarning(sourceName, text))
       log.push({
-        level: 'info',
+        level: 'debug',
         msg: 'recognized and used environment variable',
         fields: { 'variable-name': sourceName, 'variable-value': redactSetting(sourceName, text) },
       })

@@ -11,7 +11,7 @@ function assertHidden(argv: readonly string[], env: Environment = {}, file = '')
   const result = parseCommandLine(argv, env, () => file)
   const output = result.kind === 'exit' ? [result.stderr] : []
   const sink = { write: (line: string) => void output.push(line), close: () => {} }
-  const logger = createLoggerTo(sink, { level: 'info', format: 'json' })
+  const logger = createLoggerTo(sink, { level: 'debug', format: 'json' })
   for (const { level, msg, fields } of result.log) logger[level](msg, fields)
   if (result.kind === 'run')
     logger.info('settings', { ...result.config.effective, problem: checkInitialCluster(result.config) })

@@ -82,7 +82,7 @@ export async function openPortCredentials(
   const files = { ...port.files, ...pair }
   const prefix = side === 'peer' ? 'peer-' : ''
   const credentials = await openCredentials({ files, selfSigned, prefix, limits, wallMs, log, onCertificate })
-  log.info(`starting with ${side} TLS`, { 'tls-info': describeTlsConfig(files), 'cipher-suites': limits.cipherSuites })
+  log.debug(`starting with ${side} TLS`, { 'tls-info': describeTlsConfig(files), 'cipher-suites': limits.cipherSuites })
   return credentials
 }
 

@@ -123,7 +123,7 @@ export class ClusterMembers implements ClusterPort {
     if (failed !== undefined || !delaysExit) this.changes.onApplied(changeId, failed)
     if (failed !== undefined) return
     peers.setMembers(membership.members())
-    logger.info('applied a configuration change through raft', {
+    logger.debug('applied a configuration change through raft', {
       'local-member-id': hexId(memberId),
       members: membership.members().map(({ id }) => hexId(id)),
     })

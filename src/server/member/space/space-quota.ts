@@ -82,7 +82,7 @@ export class SpaceQuota {
     const logFields = { 'quota-size-bytes': quotaBytes }
     if (quotaBytes <= 0) logger.info('disabled backend quota', logFields)
     else if (quotaBytes === defaultQuotaBytes) logger.debug('enabled backend quota with default value', logFields)
-    else logger.info('enabled backend quota', logFields)
+    else logger.debug('enabled backend quota', logFields)
   }
 
   get disarmsItself(): boolean {
