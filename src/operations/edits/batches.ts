@@ -50,18 +50,23 @@ export function writeBatches(
   // The store may have grown since the preview, so the member repeats its forecast before the first write.
   let wholeGrowth = hasCopy ? undefined : batches.at(-1)?.preview.growth
   const send = async (batch: Batch, isRetry: boolean): Promise<Receipt<Batch> | Conflict> => {
+    // A rename moves whichever sources are left. If some are missing, either an earlier attempt or another client has removed them.
+    const mayBePartial = isRetry && batch.edit.case === 'rename'
+    if (mayBePartial && (await previewAgain(cluster, batch)).remaining < batch.changes.length) return new Conflict()
     const receipt = await applyBatch(cluster, batch, wholeGrowth)
     if (receipt instanceof Conflict) return receipt
     wholeGrowth = undefined
-    // A repeated rename finds nothing to move, whether the first attempt or another client has removed the keys.
-    return isRetry && receipt.changes.length === 0 ? new Conflict() : receipt
+    // A delayed attempt may have written the keys that this one has not.
+    return isRetry && receipt.changes.length < batch.changes.length ? new Conflict() : receipt
   }
   const sort = (unwritten: readonly Batch[]): Batch[][] => unwritten.map((batch) => [batch])
   return execute(
     {
       kind: batches[0]?.edit.case ?? 'import',
       rounds: sort(batches.filter(({ changes }) => changes.length > 0).map(boundMove)),
+      startRevision: batches.at(-1)?.preview.header?.revision ?? 0,
       send,
+      readHistory: (key) => cluster.readHistory(key),
       sort,
       findReceipt: (batch) => findReceipt(cluster, batch),
       listQuotas: () => cluster.listQuotas(),
@@ -102,23 +107,56 @@ async function applyBatch(
   return { changes, revision: response.header?.revision ?? 0, rest }
 }
 
-/**
- * A batch is in effect if none of its writes remains to be done. That would also be so if another client had deleted the sources
- * of a rename, so one of the written keys is checked too. A rename may have written a newer value than its preview showed.
- */
-async function findReceipt(
+/** Returns how many of the batch's writes a new preview still contains, and the revision of that preview. */
+async function previewAgain(
   cluster: Cluster,
   { edit, changes, planRevision }: Batch,
-): Promise<Receipt<Batch> | undefined> {
-  const { header, changes: remaining } = await cluster.preview({ edit, planRevision })
+): Promise<{ remaining: number; revision: number }> {
+  const preview = await cluster.preview({ edit, planRevision })
   const keys = new Set(changes.map(({ key }) => key))
-  if (remaining.some(({ key }) => keys.has(key))) return undefined
-  const receipt = { changes, revision: header?.revision ?? 0 }
+  return {
+    remaining: preview.changes.filter(({ key }) => keys.has(key)).length,
+    revision: preview.header?.revision ?? 0,
+  }
+}
+
+/** A batch is in effect if none of its writes remains to be done, and its first put shows that the batch was the cause. */
+async function findReceipt(cluster: Cluster, batch: Batch): Promise<Receipt<Batch> | undefined> {
+  const { edit, changes, planRevision } = batch
+  const { remaining, revision } = await previewAgain(cluster, batch)
+  if (remaining > 0) return undefined
   const put = changes.find((change) => !isDelete(change))
-  if (put === undefined) return receipt
+  if (put === undefined) return { changes, revision }
   const stored = await cluster.get(put.key)
   if (stored === undefined || stored.modRevision <= planRevision) return undefined
-  const { value } = stored
-  const isPlanned = value.length === put.afterBytes && put.after.every((byte, i) => byte === value[put.offset + i])
-  return isPlanned || edit.case === 'rename' ? receipt : undefined
+  const { value, modRevision } = stored
+  const isOwnWrite =
+    edit.case === 'rename'
+      ? await isRenamedAt(cluster, batch, modRevision, value)
+      : value.length === put.afterBytes && put.after.every((byte, i) => byte === value[put.offset + i])
+  return isOwnWrite ? { changes, revision: modRevision } : undefined
+}
+
+/**
+ * True if the revision that wrote the first target has moved that value from the first source, and has removed as many sources and
+ * written as many targets as the batch planned. A rename moves current values, so the preview's value is no evidence.
+ */
+async function isRenamedAt(
+  cluster: Cluster,
+  { changes }: Batch,
+  revision: number,
+  value: Uint8Array,
+): Promise<boolean> {
+  const sources = changes.filter(isDelete).map(({ key }) => key)
+  const targets = changes.filter((change) => !isDelete(change)).map(({ key }) => key)
+  const [first = ''] = sources
+  const end = `${sources.at(-1)}\0`
+  const [source, before, after, puts] = await Promise.all([
+    cluster.get(first, revision - 1),
+    cluster.count(first, end, revision - 1),
+    cluster.count(first, end, revision),
+    cluster.countPuts(targets[0] ?? '', `${targets.at(-1)}\0`, revision),
+  ])
+  const isMoved = source?.value.length === value.length && source.value.every((byte, i) => byte === value[i])
+  return isMoved && before - after === sources.length && puts === targets.length
 }

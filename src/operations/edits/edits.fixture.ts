@@ -2,13 +2,17 @@
 import { putOf, rangeOf, TestStore } from '../../../test/support/fixtures/store.ts'
 import { defined } from '../../base/assert.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { TxnRequest } from '../../generated/etcdserverpb/kv.ts'
+import type { Client } from '../../client/index.ts'
+import { KvService, type RangeRequest, TxnRequest } from '../../generated/etcdserverpb/kv.ts'
 import { EditRequest, EditResponse, type EditResponseInit } from '../../generated/keelson/explorer.ts'
+import { readKeyHistory } from '../../state/mvcc/explore/history.ts'
 import { KeyspaceReader, prefixSpan } from '../../state/mvcc/explore/keyspace-reader.ts'
 import { type Batch, previewBatches, writeBatches } from './batches.ts'
-import type { EditResult, Frontend } from './executor.ts'
+import { type EditResult, execute, type Frontend } from './executor.ts'
 import { applyEdit, type EditingMember, previewEdit } from './member.ts'
 import type { Cluster, Edit } from './model.ts'
+import { EditPlan } from './plan.ts'
+import { createTxnWriter } from './transactions.ts'
 
 export const testFrontend: Frontend = {
   name: 'the test',
@@ -23,7 +27,10 @@ export class EditedStore {
   beforeCommit: () => unknown = () => undefined
   /** Runs after an Apply, and may throw to lose its response. */
   afterApply: () => unknown = () => undefined
+  /** A member of release 0.9 does not know `planRevision`. */
+  ignoresPlanRevision = false
   readonly #made: TestStore
+  readonly #member: EditingMember
   readonly #cluster: Cluster
 
   private constructor(made: TestStore, requestBytesMax: number) {
@@ -38,6 +45,7 @@ export class EditedStore {
         return defined((await made.apply(made.store.applyTxn(txn))).ok, 'the transaction is valid')
       },
     }
+    this.#member = member
     // Like a client, it turns a status into an error.
     const receive = (response: Promise<EditResponseInit>): Promise<EditResponse> =>
       response.then(EditResponse.create, ({ code, message }) =>
@@ -45,8 +53,18 @@ export class EditedStore {
       )
     this.#cluster = {
       preview: (request) => receive(previewEdit(member, EditRequest.create(request))),
-      apply: (request) => receive(applyEdit(member, EditRequest.create(request))).finally(() => this.afterApply()),
-      get: async (key) => (await made.store.range(rangeOf({ key, rangeEnd: '' }))).kvs[0],
+      apply: (request) =>
+        receive(
+          applyEdit(member, EditRequest.create(this.ignoresPlanRevision ? { ...request, planRevision: 0 } : request)),
+        ).finally(() => this.afterApply()),
+      get: async (key, revision = 0) => (await made.store.range(rangeOf({ key, rangeEnd: '', revision }))).kvs[0],
+      count: async (key, rangeEnd, revision) => (await made.store.range(rangeOf({ key, rangeEnd, revision }))).count,
+      countPuts: async (key, rangeEnd, revision) =>
+        (await made.store.range(rangeOf({ key, rangeEnd, revision, minModRevision: revision }))).kvs.length,
+      readHistory: async (key) => ({
+        ...(await readKeyHistory(await member.openReader(), { key, before: 0, limit: 1 })),
+        compactRevision: made.store.compactRevision,
+      }),
       listQuotas: async () => [],
     }
   }
@@ -68,6 +86,35 @@ export class EditedStore {
   async delete(key: string): Promise<void> {
     const txn = TxnRequest.create({ success: [{ request: { case: 'requestDeleteRange', value: { key } } }] })
     await this.#made.apply(this.#made.store.applyTxn(txn))
+  }
+
+  /** Deletes the keys and writes another one, in one revision. */
+  async replace(keys: readonly string[], key: string, value: string): Promise<void> {
+    const deletes = keys.map((each) => ({ request: { case: 'requestDeleteRange' as const, value: { key: each } } }))
+    const put = { request: { case: 'requestPut' as const, value: putOf(key, value) } }
+    await this.#made.apply(this.#made.store.applyTxn(TxnRequest.create({ success: [put, ...deletes] })))
+  }
+
+  async compact(): Promise<void> {
+    this.#made.store.applyCompaction(this.revision)
+    await this.#made.flush()
+    await this.#made.settle()
+  }
+
+  /** Writes a revert that a client has planned, and that only creates keys. */
+  restore(values: Readonly<Record<string, string>>, isLastChance = false): Promise<EditResult> {
+    const plan = new EditPlan(Number.POSITIVE_INFINITY)
+    for (const [key, value] of Object.entries(values))
+      plan.writeIfChanged(key, undefined, { value: Buffer.from(value), lease: 0n })
+    const call = async (method: unknown, request: TxnRequest & RangeRequest) => {
+      if (method === KvService.methods.range) return this.#made.store.range(rangeOf({ key: request.key, rangeEnd: '' }))
+      if (method !== KvService.methods.txn) return this.#cluster.readHistory(request.key)
+      const { succeeded, revision } = await this.#member.propose(request)
+      await this.afterApply()
+      return { succeeded, header: { revision } }
+    }
+    const writer = createTxnWriter({ call } as unknown as Client, plan.writes, this.revision)
+    return execute(writer, testFrontend, async () => isLastChance)
   }
 
   async read(): Promise<Record<string, string>> {

@@ -13,6 +13,8 @@ test('a conflict does not hide the unknown outcome of a transaction that was sen
     {
       kind: 'revert',
       rounds: [round],
+      startRevision: 1,
+      readHistory: async () => ({ revisions: [], compactRevision: 0 }),
       async send(transaction, isRetry) {
         if (transaction === round[1] && !isRetry) throw new RequestError('Timeout')
         return new Conflict('a key has changed')

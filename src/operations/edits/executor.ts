@@ -6,20 +6,22 @@
  * | exceeds a write rate quota  | It waits, and is sent again                                                 |
  * | exceeds a size quota        | It waits for later deletes, if they make room                               |
  * | exceeds a request limit     | It is split. A key that is too large by itself is reported at the end       |
- * | gets no response            | Its outcome is found out                                                    |
+ * | gets no response            | Its outcome is found out, or is reported as unknown                         |
  * | meets a key that changed    | The edit stops, unless this is the last chance to write the other keys      |
  */
 import { retryAtWriteRate } from '../../rules/write-rate.ts'
 import {
+  Action,
   type Change,
   exceedsRequestBytes,
   failedWith,
   formatKeyCount,
   isDelete,
+  type KeyHistory,
   quoteKey,
   type SizeQuota,
 } from './model.ts'
-import { type Caller, Conflict, confirmWrite, pause, UnknownOutcome } from './outcome.ts'
+import { type Caller, Conflict, confirmWrite, isOutcomeUnknown, isUntouched, pause, UnknownOutcome } from './outcome.ts'
 import { writeWithinQuotas } from './quota-order.ts'
 
 export interface Transaction {
@@ -38,7 +40,11 @@ export interface Receipt<T> extends Transaction {
 export interface Writer<T extends Transaction> {
   readonly kind: 'revert' | 'copy' | 'rename' | 'import'
   readonly rounds: readonly (readonly T[])[]
+  /** A revision from before the first transaction. */
+  readonly startRevision: number
   send(transaction: T, isRetry: boolean): Promise<Receipt<T> | Conflict>
+  /** Returns undefined if the server does not report histories. */
+  readHistory(key: string): Promise<KeyHistory | undefined>
   /** Returns undefined unless the keys are as the transaction would have left them. */
   findReceipt(transaction: T): Promise<Receipt<T> | undefined>
   /** Regroups transactions into rounds that are sorted by key. */
@@ -92,6 +98,8 @@ class Execution<T extends Transaction> {
   readonly #result: EditResult = { keys: 0, deletedKeys: 0, transactions: 0, revision: 0 }
   /** Why single keys were left unwritten. */
   readonly #problems: string[] = []
+  /** True if the edit has continued after a transaction whose outcome is unknown. */
+  #hasUnknownOutcome = false
 
   constructor(writer: Writer<T>, frontend: Frontend, isLastChance: () => Promise<boolean>) {
     this.#writer = writer
@@ -150,11 +158,19 @@ class Execution<T extends Transaction> {
       this.#problems.push(problem)
       return []
     }
+    // A large edit can outlast the history of its plan, so a retry looks back only to the last confirmed transaction.
+    const sentAfter = Math.max(writer.startRevision, this.#result.revision)
     let receipt: Receipt<T> | Conflict
     try {
-      const send = (isRetry: boolean) => this.#sendAtWriteRate(transaction, isRetry)
+      const send = (isRetry: boolean) => this.#sendAtWriteRate(transaction, isRetry, sentAfter)
       receipt = await confirmWrite(send, () => writer.findReceipt(transaction), this.#frontend)
     } catch (error) {
+      const isClusterResponding = error instanceof UnknownOutcome && !isOutcomeUnknown(error.cause)
+      if (isClusterResponding && (await this.#isLastChance())) {
+        this.#hasUnknownOutcome = true
+        this.#problems.unshift(`the transaction that starts at ${key} was not confirmed, and may have taken effect`)
+        return []
+      }
       if (!writer.split || !(exceedsRequestBytes(error) || failedWith(error, 'TooManyOps'))) throw error
       const remedy = "put its old value back by hand, or raise the members' --max-request-bytes"
       return splitOrGiveUp(`the value of ${key} is too large for a transaction: ${remedy}`)
@@ -167,15 +183,24 @@ class Execution<T extends Transaction> {
     return receipt.rest === undefined ? [] : [receipt.rest]
   }
 
-  #sendAtWriteRate(transaction: T, isRetry: boolean): Promise<Receipt<T> | Conflict> {
-    const send = (): Promise<Receipt<T> | Conflict> => {
+  #sendAtWriteRate(transaction: T, isRetry: boolean, sentAfter: number): Promise<Receipt<T> | Conflict> {
+    const send = async (): Promise<Receipt<T> | Conflict> => {
       if (this.#frontend.signal?.aborted) throw new Error('The edit was stopped.')
+      if (isRetry && (await this.#mayCreateAgain(transaction, sentAfter))) return new Conflict()
       return this.#writer.send(transaction, isRetry)
     }
     return retryAtWriteRate(send, (ms) => {
       this.#frontend.onWait(rateNotice)
       return pause(ms)
     })
+  }
+
+  /** A transaction is atomic, so the history of one key can show that no attempt has taken effect. */
+  async #mayCreateAgain({ changes }: T, sentAfter: number): Promise<boolean> {
+    const [first] = changes
+    if (first === undefined || changes.some(({ action }) => action !== Action.Create)) return false
+    const history = await this.#writer.readHistory(first.key)
+    return history === undefined || !isUntouched(history, sentAfter)
   }
 
   #record({ changes, revision }: Receipt<T>): void {
@@ -190,7 +215,7 @@ class Execution<T extends Transaction> {
 
   async #explain(cause: unknown): Promise<unknown> {
     const { keys } = this.#result
-    const isUnknown = cause instanceof UnknownOutcome
+    const isUnknown = cause instanceof UnknownOutcome || this.#hasUnknownOutcome
     if (keys === 0 && !isUnknown && !(cause instanceof Conflict)) return cause
     const { describeError, repeatStep } = this.#frontend
     const reason = describeError(cause).replace(/\.?$/, '.')

@@ -86,11 +86,22 @@ export interface SizeQuota {
   readonly usedBytes: number
 }
 
+export interface KeyHistory {
+  /** The newest first, including deletions. */
+  readonly revisions: readonly { readonly modRevision: number }[]
+  readonly compactRevision: number
+}
+
 export interface Cluster<P extends Preview = Preview> {
   preview(request: EditRequest): Promise<P>
   /** Sends the request at most once. */
   apply(request: EditRequest): Promise<P>
-  get(key: string): Promise<{ readonly value: Uint8Array; readonly modRevision: number } | undefined>
+  get(key: string, revision?: number): Promise<{ readonly value: Uint8Array; readonly modRevision: number } | undefined>
+  count(key: string, rangeEnd: string, revision: number): Promise<number>
+  /** Counts the keys of the range that this very revision has written. */
+  countPuts(key: string, rangeEnd: string, revision: number): Promise<number>
+  /** Returns at least the newest revision that the key has. */
+  readHistory(key: string): Promise<KeyHistory>
   listQuotas(): Promise<readonly SizeQuota[]>
 }
 

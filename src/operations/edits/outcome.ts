@@ -1,10 +1,15 @@
 /**
- * Finds out the outcome of a write whose response was lost.
+ * Finds out the outcome of a write whose response was lost. An outcome that cannot be established is reported as unknown, and the
+ * write is neither repeated nor claimed.
  *
- * Each write compares the revisions that the user saw, so it is safe to send again. If the comparison then fails, either the first
- * attempt has succeeded or another client was faster, and the keys show which.
+ * A write that compares the revision of an existing key is safe to send again. If the comparison then fails, either the first
+ * attempt has succeeded or another client was faster, and the keys may show which.
+ *
+ * The comparison of a write that only creates keys holds again once another client has deleted them, as the consumer of a queue
+ * does. Such a write is sent again only if one of its keys `isUntouched`.
  */
 import { Code } from '../../rules/errors.ts'
+import type { KeyHistory } from './model.ts'
 
 /** The pauses between attempts. Together they outlast an election or the restart of a member. */
 const pausesMs = [250, 500, 1000, 2000, 4000, 4000, 4000]
@@ -36,6 +41,11 @@ export class UnknownOutcome extends Error {
 export function isOutcomeUnknown(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined
   return code === Code.Unavailable || code === Code.DeadlineExceeded
+}
+
+/** False if the key has been written after the revision, or if a compaction may have removed the evidence. */
+export function isUntouched({ revisions, compactRevision }: KeyHistory, revision: number): boolean {
+  return (revisions[0]?.modRevision ?? compactRevision) <= revision
 }
 
 export function pause(ms: number): Promise<void> {
@@ -71,6 +81,6 @@ export async function confirmWrite<T>(
         throw new UnknownOutcome(`The last attempt failed: ${reason}`, { cause })
       continue
     }
-    throw new UnknownOutcome('Another client has also changed these keys.')
+    throw new UnknownOutcome('Another client has also changed these keys, or their history is not available.')
   }
 }

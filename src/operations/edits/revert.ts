@@ -122,7 +122,7 @@ export async function writePlan(
 ): Promise<EditResponse> {
   const largestBytes = writes.reduce((most, write) => Math.max(most, sizeOf(write)), 0)
   await using ownClient = largestBytes > txnBytesMax ? await context.connect(2 * largestBytes) : undefined
-  const writer = createTxnWriter(ownClient ?? context.client, writes)
+  const writer = createTxnWriter(ownClient ?? context.client, writes, preview.header?.revision ?? 0)
   const count = writer.rounds.flat().length
   if (context.isDryRun) {
     if (count > 1) context.notify(`This revert needs ${count} transactions.`)

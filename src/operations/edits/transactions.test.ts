@@ -30,7 +30,7 @@ function startRevert(count: number, keysMax = count) {
     member.written.push(...compare.map(({ key }) => key))
     return { succeeded: true }
   }
-  const done = execute(createTxnWriter({ call } as unknown as Client, writes), testFrontend)
+  const done = execute(createTxnWriter({ call } as unknown as Client, writes, 1), testFrontend)
   return { member, keys: writes.map(({ change }) => change.key), done }
 }
 

@@ -4,13 +4,15 @@
  * No key may be deleted after a size quota has rejected an earlier one. For each few thousand keys, the puts therefore share one
  * round trip, and the deletes the next.
  */
+import { codeOf } from '../../client/errors.ts'
 import type { Client } from '../../client/index.ts'
 import { KvService } from '../../generated/etcdserverpb/kv.ts'
+import { ExplorerService } from '../../generated/keelson/explorer.ts'
 import { QuotasService } from '../../generated/keelson/quota.ts'
-import { hasReason } from '../../rules/errors.ts'
+import { Code, hasReason } from '../../rules/errors.ts'
 import type { KeyValue } from '../../state/mvcc/types/key-value.ts'
 import type { Receipt, Transaction, Writer } from './executor.ts'
-import { isDelete, quoteKey, txnKeysMax } from './model.ts'
+import { isDelete, type KeyHistory, quoteKey, txnKeysMax } from './model.ts'
 import { Conflict } from './outcome.ts'
 import { type KeyWrite, toTxn } from './plan.ts'
 
@@ -24,11 +26,13 @@ interface Txn extends Transaction {
   readonly writes: readonly KeyWrite[]
 }
 
-export function createTxnWriter(client: Client, writes: readonly KeyWrite[]): Writer<Txn> {
+export function createTxnWriter(client: Client, writes: readonly KeyWrite[], startRevision: number): Writer<Txn> {
   return {
     kind: 'revert',
     rounds: group(writes, roundTransactionsMax * txnKeysMax, sizeOf).flatMap(groupPutsFirst),
+    startRevision,
     send: (txn) => send(client, txn),
+    readHistory: (key) => readHistory(client, key),
     findReceipt: (txn) => findReceipt(client, txn),
     sort: groupInKeyOrder,
     split: ({ writes }) => group(writes, Math.ceil(writes.length / 2), sizeOf).map(createTxn),
@@ -60,6 +64,16 @@ async function findReceipt(client: Client, { changes, writes }: Txn): Promise<Re
   if (!isInEffect) return undefined
   const { header } = await client.call(KvService.methods.range, { key: changes[0]?.key, countOnly: true })
   return { changes, revision: header?.revision ?? 0 }
+}
+
+async function readHistory(client: Client, key: string): Promise<KeyHistory | undefined> {
+  try {
+    return await client.call(ExplorerService.methods.history, { key, limit: 1 })
+  } catch (error) {
+    // etcd has no Explorer service.
+    if (codeOf(error) === Code.Unimplemented) return undefined
+    throw error
+  }
 }
 
 function readCurrent(client: Client, writes: readonly KeyWrite[]): Promise<(KeyValue | undefined)[]> {

@@ -15,7 +15,14 @@ export function connectCluster(session: Session): Cluster<EditResponse> {
   return {
     preview: (request) => callExplorer(session, ExplorerService.methods.preview, request),
     apply: (request) => callExplorer(session, ExplorerService.methods.apply, request),
-    get: async (key) => (await session.call(KvService.methods.range, { key })).kvs[0],
+    get: async (key, revision = 0) => (await session.call(KvService.methods.range, { key, revision })).kvs[0],
+    count: async (key, rangeEnd, revision) =>
+      (await session.call(KvService.methods.range, { key, rangeEnd, revision, countOnly: true })).count,
+    async countPuts(key, rangeEnd, revision) {
+      const request = { key, rangeEnd, revision, minModRevision: revision, keysOnly: true }
+      return (await session.call(KvService.methods.range, request)).kvs.length
+    },
+    readHistory: (key) => callExplorer(session, ExplorerService.methods.history, { key, limit: 1 }),
     listQuotas: async () => (await session.call(QuotasService.methods.quotaList, {})).quotas,
   }
 }

@@ -9,6 +9,7 @@ import {
 import { toUint8Array } from '../../../../operations/key-files/bytes.ts'
 import { type EditResponse, type KeyChange, routes } from '../../messages.ts'
 import { decodeBase64, int64ToNumber, range } from './etcd.ts'
+import { readHistory } from './outcome.ts'
 import { listSizeQuotas } from './quotas.ts'
 import { call, callOnce } from './requests.ts'
 
@@ -77,10 +78,18 @@ export function connectCluster(signal?: AbortSignal): Cluster {
       return decodeResponse(response)
     },
     apply: async (request) => decodeResponse(await callOnce(routes.apply, encodeRequest(request))),
-    async get(key) {
-      const [kv] = (await range({ key, prefix: false })).kvs
+    async get(key, revision = 0) {
+      const [kv] = (await range({ key, prefix: false }, { revision })).kvs
       return kv && { value: toUint8Array(kv.value), modRevision: kv.modRevision }
     },
+    async count(key, rangeEnd, revision) {
+      return (await range({ key, prefix: false }, { range_end: btoa(rangeEnd), revision, count_only: true })).count
+    },
+    async countPuts(key, rangeEnd, revision) {
+      const options = { range_end: btoa(rangeEnd), revision, min_mod_revision: revision, keys_only: true }
+      return (await range({ key, prefix: false }, options)).kvs.length
+    },
+    readHistory,
     listQuotas: listSizeQuotas,
   }
 }

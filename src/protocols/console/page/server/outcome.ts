@@ -1,12 +1,8 @@
-/**
- * Confirms a single write of the page, with the retries that edits use.
- *
- * A write that only creates keys is not safe to send again: its comparison holds again once another client has deleted them, as the
- * consumer of a queue does. Such a write is sent again only if a key's history shows that no attempt has taken effect.
- */
+/** Confirms a single write of the page, with the retries and rules that edits use. */
 
 import { errorMessage } from '../../../../base/error-message.ts'
-import { type Caller, Conflict, confirmWrite } from '../../../../operations/edits/outcome.ts'
+import type { KeyHistory } from '../../../../operations/edits/model.ts'
+import { type Caller, Conflict, confirmWrite, isUntouched } from '../../../../operations/edits/outcome.ts'
 import type { Bytes } from '../../../../operations/key-files/bytes.ts'
 import { type HistoryResponse, routes } from '../../messages.ts'
 import { describeError } from '../formats/errors.ts'
@@ -30,10 +26,13 @@ interface MissingKey {
   readonly revision: number
 }
 
-/** False if the key has been written since the revision, or if a compaction may have removed the evidence. */
-async function isUntouched({ key, revision }: MissingKey): Promise<boolean> {
+/** Reads the newest revision of a key, which may be its deletion. */
+export async function readHistory(key: Bytes): Promise<KeyHistory> {
   const history = await call<HistoryResponse>(routes.history, { key: btoa(key), limit: 1 })
-  return int64ToNumber(history.revisions?.[0]?.mod_revision ?? history.compact_revision) <= revision
+  return {
+    revisions: (history.revisions ?? []).map((each) => ({ modRevision: int64ToNumber(each.mod_revision) })),
+    compactRevision: int64ToNumber(history.compact_revision),
+  }
 }
 
 export interface WriteContext {
@@ -53,7 +52,7 @@ export function createCaller(context: WriteContext): Caller {
  */
 export async function writeOnce({ send, isInEffect, creates }: GuardedWrite, context: WriteContext): Promise<boolean> {
   const sendIfSafe = async (isRetry: boolean): Promise<true | Conflict> => {
-    const maySend = !isRetry || creates === undefined || (await isUntouched(creates))
+    const maySend = !isRetry || creates === undefined || isUntouched(await readHistory(creates.key), creates.revision)
     return (maySend && (await send())) || new Conflict()
   }
   return (await confirmWrite(sendIfSafe, async () => (await isInEffect()) || undefined, createCaller(context))) === true
