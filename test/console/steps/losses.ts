@@ -18,6 +18,8 @@ export const lossSteps: Steps = {
     await tab.inspect('undo-later-write')
     await tab.confirm('Apply 3 changes', '/later/')
     assert.deepEqual(await stored(client, '/later/'), { 'v1/a': '1', 'v1/b': '2', 'v2/b': 'newer' })
+    // The undo's own row moves the others when it arrives.
+    await tab.row(/created.*\/later\/v1\/b.*deleted.*\/later\/v2\/a/).waitFor()
     await undo()
     await tab.click('Discard the later writes too')
     await tab.sees('This discards later writes to 1 key: "/later/v2/b"')
