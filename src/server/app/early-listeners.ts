@@ -18,8 +18,11 @@ import type { Url } from '../config/urls.ts'
 import { memberDirectory, memberNames } from '../member/data-files.ts'
 import { selectFixedAddresses, toListenAddress } from './listen-addresses.ts'
 
-/** Enough for a start and an election, and shorter than the 5 seconds after which etcdctl and many applications give up on a call. */
-export const connectionHoldMs = 4_000
+/**
+ * Enough for a start and an election. etcdctl and many applications give up on a call after 5 seconds, and a gRPC client
+ * behind a load balancer needs over a second after the hold to reconnect to another member.
+ */
+export const connectionHoldMs = 3_000
 
 export type EarlyListenersConfig = Pick<
   Config,
