@@ -124,7 +124,7 @@ export const rows: readonly Row[] = [
   {
     paths: ['src/operations/edits/'],
     features: ['console', 'backup'],
-    tests: ['test/e2e/api/explorer'],
+    tests: ['test/e2e/api/explorer', 'test/sim/cluster/simulation.test.ts'],
   },
   { paths: ['src/operations/doctor/'], features: ['cli', 'console', 'recovery'] },
   { paths: ['src/tools/proxy'], features: ['proxy'], tests: ['test/e2e/security/certificate-renewal'] },
