@@ -1,4 +1,4 @@
-/** `doctor` with one endpoint, while the advertised client URLs do not lead to the members. */
+/** `doctor` against real members. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http2'
@@ -99,5 +99,23 @@ test('doctor tells a member that it cannot reach from a member that is down', { 
         KEELSONCTL_COMMAND_TIMEOUT: '3s',
       },
     )
+  })
+})
+
+test('doctor compares the hashes of an idle cluster at its compact revision', { skip: fullFormOnly }, async () => {
+  await using cluster = await startCluster({ members: 2 })
+  const endpoints = `--endpoints=${cluster.endpoints.join()}`
+  await runKeelsonctl([endpoints, 'put', 'key', 'old'])
+  await runKeelsonctl([endpoints, 'put', 'key', 'new'])
+  const restarted = cluster.member(1)
+  const { stdout } = await runKeelsonctl([`--endpoints=${restarted.endpoint}`, 'compaction', '--physical', '3'])
+  assert.equal(stdout, 'compacted revision 3\n')
+  // Only the other member keeps its hash from before the compaction.
+  await restarted.stop()
+  await restarted.start()
+  await eventually('doctor finds equal hashes', async () => {
+    const doctor = await runKeelsonctl([endpoints, 'doctor', '--hash'])
+    assert.match(doctor.stdout, /^ok +hash +all members have the same data at revision 3$/m)
+    return true
   })
 })

@@ -64,7 +64,7 @@ export async function gatherHashes(
 ): Promise<readonly MemberHash[]> {
   const reachable = view.members.filter(isDirectlyReachable)
   const revision = Math.min(...reachable.map(({ status }) => status?.header?.revision ?? 0))
-  return Promise.all(
+  const hashes = await Promise.all(
     reachable.map(async ({ member, endpoint }) => {
       const { count } = await client.kv.get('', {
         prefix: true,
@@ -75,7 +75,18 @@ export async function gatherHashes(
         timeoutMs,
       })
       const { hash, compactRevision } = await client.maintenance.hashKv(revision, { endpoint, timeoutMs })
-      return { memberId: member.id, hash, revision, compactRevision, isEmpty: count === 0 }
+      return { endpoint, memberId: member.id, hash, revision, compactRevision, isEmpty: count === 0 }
+    }),
+  )
+  if (!hashes.some(({ compactRevision }) => compactRevision === revision)) return hashes
+  // At the compact revision, only some members may have kept their hash from before the compaction. In an idle cluster, that
+  // lasts until the next write. A request for the current revision always hashes the data that the compaction kept.
+  return Promise.all(
+    hashes.map(async (found) => {
+      if (found.compactRevision === revision) return found
+      const { endpoint } = found
+      const { hash, hashRevision, compactRevision } = await client.maintenance.hashKv(0, { endpoint, timeoutMs })
+      return hashRevision === revision ? { ...found, hash, compactRevision } : found
     }),
   )
 }
