@@ -12,7 +12,20 @@ function pod() {
   const settings = Array.from({ length: podBytes / setting().length }, setting).join('')
   return {
     metadata: { annotations: { settings } },
-    spec: { automountServiceAccountToken: false, containers: [{ name: 'app', image: 'registry.example/app' }] },
+    // An update must repeat what the admission plugins have added.
+    spec: {
+      serviceAccountName: 'default',
+      automountServiceAccountToken: false,
+      priority: 0,
+      preemptionPolicy: 'PreemptLowerPriority',
+      tolerations: ['not-ready', 'unreachable'].map((name) => ({
+        key: `node.kubernetes.io/${name}`,
+        operator: 'Exists',
+        effect: 'NoExecute',
+        tolerationSeconds: 300,
+      })),
+      containers: [{ name: 'app', image: 'registry.example/app' }],
+    },
   }
 }
 
