@@ -30,13 +30,13 @@ export async function startKubernetes(run: Run): Promise<Kubernetes> {
   const store = { urls: cluster.endpoints, ca: file('ca.crt'), cert: file('quiet.crt'), key: file('quiet.key') }
   const { command, kubeconfig } = await prepareApiServer(directory, store)
   const api = stack.use(new KubeApi(kubeconfig, clientCount))
-  const start = async (): Promise<LoggedProcess> => {
-    const started = stack.use(new LoggedProcess(command, { env: process.env, logLinesMax: shortLogLines }))
+  const start = async (owner: AsyncDisposableStack): Promise<LoggedProcess> => {
+    const started = owner.use(new LoggedProcess(command, { env: process.env, logLinesMax: shortLogLines }))
     signal.addEventListener('abort', () => started.signal('SIGKILL'))
     await eventuallyWhileRunning([started], 'the API server is ready', () => api.text('/readyz'))
     return started
   }
-  let server = await start()
+  let server = await start(stack)
   await eventuallyWhileRunning([server], 'the default namespace exists', () => api.text('/api/v1/namespaces/default'))
   const resources = stack.move()
   return {
@@ -48,7 +48,7 @@ export async function startKubernetes(run: Run): Promise<Kubernetes> {
     },
     async restart() {
       await server.kill()
-      server = await start()
+      server = await start(resources)
     },
     cpuSeconds: () => ({
       members: cpuSeconds(cluster.members.map(({ pid }) => pid)),
