@@ -268,7 +268,8 @@ test('the join command quotes its values, and listens on all interfaces if a URL
 test('text is shortened between its characters, at every length', () => {
   const text = 'aé本😀番環境/'
   for (let bytes = 1; bytes <= encodeText(text).length; bytes++) {
-    const [start, end] = [takeStart(encodeText(text), bytes), takeEnd(encodeText(text), bytes)]
+    const start = takeStart(encodeText(text), bytes)
+    const end = takeEnd(encodeText(text), bytes)
     assert.ok(text.startsWith(escapeBytes(start)) && text.endsWith(escapeBytes(end)), `${bytes} bytes`)
     for (const { length } of [start, end]) assert.ok(length <= bytes && length > bytes - 4, `${bytes} bytes`)
   }
