@@ -4,42 +4,58 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 const guides = new URL('../../../docs/guides/', import.meta.url)
 
-/** Each section works on the release that the earlier ones leave, so the backup runs with TLS and a login. */
-const sectionOrder = [
-  'Install',
-  'Connect a client',
-  'Scale',
-  'Replace a compromised CA',
-  'Switching TLS on or off',
-  'Authentication',
-  'Back up to a volume',
-  'Monitoring',
-  'Network access',
+/** The sections whose `sh` blocks run on one release. Each works on the release that the earlier ones leave. */
+const sectionOrder: readonly (readonly [page: string, heading: string])[] = [
+  ['kubernetes.md', 'Install'],
+  ['kubernetes.md', 'Connect a client'],
+  ['kubernetes.md', 'Scale'],
+  ['kubernetes-production.md', 'Replace a compromised CA'],
+  ['kubernetes-production.md', 'Switching TLS on or off'],
+  ['kubernetes-production.md', 'Authentication'],
+  // The backup runs with TLS and a login.
+  ['kubernetes-backup.md', 'Back up to a volume'],
+  // The monitors scrape a release with TLS.
+  ['kubernetes-production.md', 'Monitoring'],
+  // A load balancer needs TLS and authentication.
+  ['kubernetes-production.md', 'Network access'],
 ]
 
-/** The commands of all `sh` blocks in `docs/guides/kubernetes*.md`. Throws if a section has no place in the order. */
+const readGuide = (page: string): string => readFileSync(new URL(page, guides), 'utf8')
+
+function listShellCommands(text: string): string[] {
+  return (text.match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? []).flatMap((block) => block.split(/(?<!\\)\n/))
+}
+
+/** The text under a heading of any level below the title, with its subsections. */
+function readSection(page: string, heading: string): string {
+  const text = readGuide(page)
+  const start = new RegExp(`^(##+) ${RegExp.escape(heading)}\n`, 'm').exec(text) ?? assert.fail(`${page}: ${heading}`)
+  const [section = ''] = text.slice(start.index + start[0].length).split(new RegExp(`^#{2,${start[1]?.length}} `, 'm'))
+  return section
+}
+
+/** The commands of `sectionOrder`. Throws if an `sh` block in `docs/guides/kubernetes*.md` is in none of its sections. */
 export function kubernetesGuideCommands(): string[] {
-  const sections = readdirSync(guides)
-    .filter((name) => /^kubernetes.*\.md$/.test(name))
-    .flatMap((name) => readFileSync(new URL(name, guides), 'utf8').split(/^## /m))
-    .map((text) => ({
-      heading: text.slice(0, text.indexOf('\n')),
-      blocks: text.match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? [],
-    }))
-    .filter(({ blocks }) => blocks.length > 0)
-    .toSorted((a, b) => sectionOrder.indexOf(a.heading) - sectionOrder.indexOf(b.heading))
+  const commands = sectionOrder.flatMap(([page, heading]) => {
+    const found = listShellCommands(readSection(page, heading))
+    assert.notDeepEqual(found, [], `${page} has no commands under ${heading}`)
+    return found
+  })
+  const documented = readdirSync(guides)
+    .filter((page) => /^kubernetes.*\.md$/.test(page))
+    .flatMap((page) => listShellCommands(readGuide(page)))
   assert.deepEqual(
-    sections.map(({ heading }) => heading),
-    sectionOrder,
+    documented.filter((command) => !commands.includes(command)),
+    [],
   )
-  return sections.flatMap(({ blocks }) => blocks).flatMap((block) => block.split(/(?<!\\)\n/))
+  return commands
 }
 
 /** The commands of the README's section on Kubernetes. */
 export function readmeKubernetesCommands(): string[] {
   const sections = readFileSync(new URL('../../README.md', guides), 'utf8').split(/^## /m)
   const section = sections.find((text) => text.startsWith('On Kubernetes\n')) ?? assert.fail('no such section')
-  return (section.match(/(?<=```sh\n)[^`]+(?=\n```)/g) ?? []).flatMap((block) => block.split(/(?<!\\)\n/))
+  return listShellCommands(section)
 }
 
 type GuideStep = { readonly command: string } | { readonly yaml: string }
