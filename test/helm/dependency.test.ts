@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
+import { readBitnamiRows } from '../../scripts/bitnami-values-page.ts'
 import { fullFormOnly } from '../support/full-form.ts'
 import * as chart from '../support/kubernetes/chart.ts'
 import { at } from '../support/kubernetes/chart.ts'
@@ -145,6 +146,31 @@ test('the error names the equivalent of each Bitnami value that cannot be ignore
   )
 })
 
+test("the chart alone rejects every value in the manual's table, with the replacement that the table gives", {
+  skip,
+}, async () => {
+  const rows = readBitnamiRows().flatMap((row) => row.paths.map((path) => ({ ...row, path })))
+  // One path can have a row for each of `true` and `false`, so the rows with `if` need a rendering of their own.
+  for (const group of Map.groupBy(rows, (row) => 'if' in row).values()) {
+    const set = group
+      .map((row) => `${row.path}=${row.if ?? (/\.(create|enabled)$/.test(row.path) ? 'true' : 'other')}`)
+      .join()
+    await assert.rejects(
+      chart.template(chart.valuesFiles().get('default') ?? '', { set }),
+      (error: { stderr: string }) => {
+        const lines = error.stderr.split('\n')
+        const expected = group.map(({ path, use }) => `- ${path}: use ${typeof use === 'string' ? use : use.alone}`)
+        assert.deepEqual(
+          expected.filter((line) => !lines.includes(line)),
+          [],
+          error.stderr,
+        )
+        return true
+      },
+    )
+  }
+})
+
 test("a value that configures the parent's clients can stay once its equivalent is set", { skip }, async () => {
   const text = await render(
     ...readByParents.map(([setting]) => setting),
@@ -261,6 +287,6 @@ test("Bitnami's node preset, budget switch and templates apply, and other braces
 test("containerSecurityContext is accepted only where it agrees with the chart's", { skip }, async () => {
   await assert.rejects(
     renderValues({ containerSecurityContext: { enabled: true, runAsNonRoot: true, runAsUser: 1001 } }),
-    /values\):\n- containerSecurityContext\.runAsUser: use securityContext\.runAsUser\n\n/,
+    /\):\n- containerSecurityContext\.runAsUser: use securityContext\.runAsUser\n\n/,
   )
 })

@@ -20,88 +20,55 @@ each one that affects data, placement, access or resources, and ignores the rest
 {{- if and (not .root.Chart.IsRoot) (include "keelson.isTemplate" $text) }}{{ tpl $text .root }}{{ else }}{{ $text }}{{ end -}}
 {{- end }}
 
-{{/*
-Rejects each Bitnami value that asks for something that the chart would not do. In a dependency, a value may stay once its row is `met`,
-because the parent may configure its clients from that value. A value asks for something if it equals the row's `if`, or, in a row without
-one, if it is set and differs from `unless`.
-*/}}
+{{/* Rejects each Bitnami value that asks for something that the chart would not do. Most are rows of files/bitnami-values.yaml. */}}
 {{- define "keelson.checkBitnamiValues" -}}
 {{- $values := .Values -}}
+{{- $table := .Files.Get "files/bitnami-values.yaml" | fromYaml -}}
+{{- $installation := .Chart.IsRoot | ternary "alone" "dependency" -}}
+{{- if ($values.follow).endpoints }}{{ $installation = "standby" }}{{ end -}}
+{{- $useAuth := get $table.useAuth $installation -}}
 {{- $client := $values.tls.client -}}
 {{- $hasTls := include "keelson.hasClientTls" . -}}
-{{- $hasAuth := or (include "keelson.enablesAuth" .) (and ($values.follow).endpoints ($values.follow).authSecret) -}}
-{{- /* A parent gives its clients a login only if Bitnami's switch is on. */ -}}
-{{- $useAuth := .Chart.IsRoot | ternary "auth.enabled=true and auth.existingSecret" "auth.rbac.create=true" -}}
-{{- if ($values.follow).endpoints }}{{ $useAuth = "follow.authSecret" }}{{ end -}}
 {{- $policy := $values.networkPolicy -}}
 {{- $podContext := include "keelson.podSecurityContext" . | fromYaml -}}
 {{- $backsUp := ($values.disasterRecovery).enabled -}}
-{{- $defrags := $values.defrag.enabled -}}
 {{- $retains := not ($values.persistentVolumeClaimRetentionPolicy).enabled -}}
-{{- $hasBudget := include "keelson.hasDisruptionBudget" . -}}
-{{- $rows := list
-  (dict "met" $hasAuth "use" $useAuth "paths" "auth.rbac.create auth.rbac.enabled auth.rbac.rootPassword auth.rbac.existingSecret")
-  (dict "met" $hasAuth "use" $useAuth "if" "false" "paths" "auth.rbac.allowNoneAuthentication allowNoneAuthentication")
-  (dict "met" (get (default dict $values.extraFlags) "auth-token") "use" "auth.enabled and extraFlags.auth-token"
-    "paths" "auth.token.enabled auth.token.type auth.token.privateKey.existingSecret")
-  (dict "met" $hasTls "use" "tls.client.mode" "paths" "auth.client.secureTransport auth.client.useAutoTLS client.secureTransport auth.tls.enabled")
-  (dict "met" (eq $client.mode "secret") "use" "tls.client.mode=secret and tls.client.existingSecret" "paths" "auth.client.existingSecret")
-  (dict "met" (and $hasTls $client.requireCertificate) "use" "tls.client.mode and tls.client.requireCertificate=true" "paths" "auth.client.enableAuthentication")
-  (dict "use" "tls.peer.mode, which is mutual TLS by default"
-    "paths" "auth.peer.secureTransport auth.peer.useAutoTLS auth.peer.enableAuthentication peer.secureTransport")
-  (dict "use" "tls.peer.mode=secret and tls.peer.existingSecret" "paths" "auth.peer.existingSecret")
-  (dict "use" "networkPolicy.clients" "if" "false" "paths" "networkPolicy.allowExternal")
-  (dict "met" (or (not $policy.enabled) (ne (toJson $policy.clients) `[{"podSelector":{}}]`)) "use" "networkPolicy.clients"
-    "paths" "networkPolicy.allowExternal networkPolicy.ingressNSMatchLabels networkPolicy.ingressNSPodMatchLabels")
-  (dict "met" (not $policy.enabled) "use" "a NetworkPolicy in extraObjects" "paths" "networkPolicy.extraIngress networkPolicy.extraEgress")
-  (dict "met" (not $policy.enabled) "use" "a NetworkPolicy in extraObjects" "if" "false" "paths" "networkPolicy.allowExternalEgress")
-  (dict "use" "a Service in extraObjects"
-    "paths" "service.clusterIP service.loadBalancerIP service.externalIPs service.extraPorts service.nodePorts.peer service.nodePorts.metrics service.clientPortNameOverride service.peerPortNameOverride service.headless.annotations")
-  (dict "use" "a Service in extraObjects" "unless" "None" "paths" "service.sessionAffinity")
-  (dict "met" (or (eq $values.service.type "ClusterIP") $values.service.nodePort) "use" "service.nodePort" "paths" "service.nodePorts.client service.nodePorts.clientPort")
-  (dict "use" "service.type=ClusterIP, because the chart's Jobs need the Service" "if" "false" "paths" "service.enabled")
-  (dict "use" "service.clientPort" "unless" "2379" "paths" "containerPorts.client")
-  (dict "use" "the fixed port 2380" "unless" "2380" "paths" "containerPorts.peer")
-  (dict "use" "extraFlags, auth and tls" "paths" "configuration existingConfigmap configFileConfigMap command args diagnosticMode.enabled")
-  (dict "use" "envFrom, auth and tls" "paths" "extraEnvVarsCM extraEnvVarsSecret envVarsConfigMap")
-  (dict "use" "a release in that namespace" "unless" .Release.Namespace "paths" "namespaceOverride")
-  (dict "met" $values.affinity "use" "affinity.podAffinity" "paths" "podAffinityPreset")
-  (dict "use" "replicaCount" "unless" (toString $values.replicaCount) "paths" "statefulset.replicaCount")
-  (dict "met" (or (not $hasBudget) (eq (toString $values.pdb.minAvailable) (sub $values.replicaCount 1 | toString))) "unless" "51%"
-    "use" "pdb.enabled, which lets one member be evicted at a time" "paths" "pdb.minAvailable")
-  (dict "use" "resources, with the preset none" "unless" "none" "paths" "resourcesPreset")
-  (dict "use" "persistence.storageClass and persistence.annotations" "paths" "persistence.selector persistence.labels persistence.existingClaim")
-  (dict "met" (has $values.persistence.accessMode $values.persistence.accessModes) "use" "persistence.accessModes" "unless" "ReadWriteOnce" "paths" "persistence.accessMode")
-  (dict "use" "extraVolumes" "paths" "extraVolumeClaimTemplates")
-  (dict "met" $retains "use" "persistence.retention.whenDeleted" "unless" ($values.persistence.retention).whenDeleted "paths" "persistentVolumeClaimRetentionPolicy.whenDeleted")
-  (dict "met" (or $retains (eq (toString $values.controller.pvcReclaim) "Delete")) "use" "controller.pvcReclaim" "unless" "Retain" "paths" "persistentVolumeClaimRetentionPolicy.whenScaled")
-  (dict "met" (not $podContext.runAsUser) "use" "openshift=on, which omits the user and group IDs" "if" "false" "paths" "podSecurityContext.enabled")
-  (dict "met" (not $podContext.runAsUser) "use" "openshift=on" "if" "force" "paths" "global.compatibility.openshift.adaptSecurityContext")
-  (dict "use" "podSecurityContext" "paths" "securityContext.enabled securityContext.fsGroup")
-  (dict "use" "a projected token in extraVolumes" "paths" "automountServiceAccountToken serviceAccount.automountServiceAccountToken")
-  (dict "use" "commonLabels" "paths" "serviceAccount.labels")
-  (dict "use" "extraContainers or initContainers" "paths" "sidecars lifecycleHooks shareProcessNamespace")
-  (dict "use" "extraObjects" "paths" "extraDeploy")
-  (dict "met" $values.backup.enabled "use" "backup.enabled=true" "paths" "disasterRecovery.enabled")
-  (dict "met" (or (not $backsUp) $values.backup.existingClaim) "use" "backup.existingClaim" "paths" "disasterRecovery.pvc.existingClaim")
-  (dict "met" (not $backsUp) "use" "backup.storageClass" "unless" $values.backup.storageClass "paths" "disasterRecovery.pvc.storageClassName")
-  (dict "met" (not $backsUp) "use" "backup.size" "unless" $values.backup.size "paths" "disasterRecovery.pvc.size")
-  (dict "met" (not $backsUp) "use" "backup.schedule" "unless" $values.backup.schedule "paths" "disasterRecovery.cronjob.schedule")
-  (dict "met" $values.defrag.schedule "use" "defrag.schedule" "paths" "defrag.enabled")
-  (dict "met" $values.restore.from "use" "restore.from" "paths" "startFromSnapshot.enabled")
+{{- $conditions := dict
+  "hasAuth" (or (include "keelson.enablesAuth" .) (and ($values.follow).endpoints ($values.follow).authSecret))
+  "hasAuthToken" (get (default dict $values.extraFlags) "auth-token")
+  "hasClientTls" $hasTls
+  "hasClientSecret" (eq $client.mode "secret")
+  "requiresCertificate" (and $hasTls $client.requireCertificate)
+  "choosesClients" (or (not $policy.enabled) (ne (toJson $policy.clients) `[{"podSelector":{}}]`))
+  "hasNoPolicy" (not $policy.enabled)
+  "needsNoNodePort" (or (eq $values.service.type "ClusterIP") $values.service.nodePort)
+  "isInThatNamespace" (eq (toString $values.namespaceOverride) .Release.Namespace)
+  "hasAffinity" $values.affinity
+  "budgetAgrees" (or (not (include "keelson.hasDisruptionBudget" .)) (eq (toString $values.pdb.minAvailable) (sub $values.replicaCount 1 | toString)))
+  "hasAccessMode" (has $values.persistence.accessMode $values.persistence.accessModes)
+  "hasNoRetentionPolicy" $retains
+  "reclaimAgrees" (or $retains (eq (toString $values.controller.pvcReclaim) "Delete"))
+  "omitsUser" (not $podContext.runAsUser)
+  "hasBackup" $values.backup.enabled
+  "backupClaimAgrees" (or (not $backsUp) $values.backup.existingClaim)
+  "asksNoBackup" (not $backsUp)
+  "restores" $values.restore.from
+  "hasDefrag" $values.defrag.schedule
+  "asksNoDefrag" (not $values.defrag.enabled)
 -}}
-{{- range $job, $isOn := dict "disasterRecovery" $backsUp "defrag" $defrags -}}
-{{- range $field, $use := dict "nodeSelector" "jobNodeSelector" "tolerations" "jobTolerations" "resources" "backup.resources" "resourcesPreset" "backup.resources" "serviceAccountName" "backup.serviceAccountName or serviceAccount.name" "podAnnotations" "jobPodAnnotations" -}}
-{{- $rows = append $rows (dict "met" (not $isOn) "use" $use "unless" "none" "paths" (printf "%s.cronjob.%s" $job $field)) -}}
-{{- end -}}
-{{- end -}}
 {{- $problems := list -}}
-{{- range $row := $rows -}}
-{{- range $path := splitList " " $row.paths -}}
+{{- range $row := required "files/bitnami-values.yaml has no rows" $table.rows -}}
+{{- if and $row.met (not (hasKey $conditions $row.met)) }}{{ fail (printf "files/bitnami-values.yaml names the unknown condition %s" $row.met) }}{{ end -}}
+{{- $mayStay := and (not $.Chart.IsRoot) $row.met (get $conditions $row.met) -}}
+{{- $accepted := get $row "unless" -}}
+{{- with $row.unlessSameAs }}{{ $accepted = (include "keelson.valueAt" (dict "root" $ "path" .) | fromJson).value | toString }}{{ end -}}
+{{- $use := $row.use -}}
+{{- if kindIs "map" $use }}{{ $use = get $use $installation }}{{ end -}}
+{{- range $path := $row.paths -}}
 {{- $value := (include "keelson.valueAt" (dict "root" $ "path" $path) | fromJson).value -}}
 {{- $text := toString $value -}}
-{{- $asks := hasKey $row "if" | ternary (eq $text (get $row "if")) (and $value (ne $text (toString (get $row "unless")))) -}}
-{{- if and $asks (or $.Chart.IsRoot (not $row.met)) }}{{ $problems = append $problems (printf "%s: use %s" $path $row.use) }}{{ end -}}
+{{- $asks := hasKey $row "if" | ternary (eq $text (get $row "if")) (and $value (ne $text $accepted)) -}}
+{{- if and $asks (not $mayStay) }}{{ $problems = append $problems (printf "%s: use %s" $path $use) }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- /* Applying another user ID could lock the members out of their files. */ -}}
