@@ -5,9 +5,11 @@ import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { referencePage } from '../src/tools/keelsonctl/help/reference-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
+import { bitnamiValuesPage } from './bitnami-values-page.ts'
 import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
+import { ignoredPage } from './ignored-page.ts'
 import { programsPage } from './programs-page.ts'
 
 const reference = new URL('../docs/reference/', import.meta.url)
@@ -15,6 +17,8 @@ const reference = new URL('../docs/reference/', import.meta.url)
 writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(await loadCommands(program)))
 writeFileSync(new URL('errors.md', reference), errorsPage())
+writeFileSync(new URL('ignored.md', reference), ignoredPage())
+writeFileSync(new URL('bitnami-values.md', reference), bitnamiValuesPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
 const keelsonctlPage = new URL('../guides/keelsonctl.md', reference)
 writeFileSync(keelsonctlPage, withDoctorTable(readFileSync(keelsonctlPage, 'utf8')))

@@ -4,8 +4,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { bitnamiValuesPage } from '../scripts/bitnami-values-page.ts'
 import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
+import { ignoredPage } from '../scripts/ignored-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
 import { startupExitCodes } from '../src/server/member/directory/startup-error.ts'
@@ -190,7 +192,7 @@ test('every npm script that a page names exists', () => {
 
 test('every flag in an example command is a flag of that program', () => {
   const reference = {
-    keelson: read('docs/reference/configuration.md'),
+    keelson: read('docs/reference/configuration.md') + read('docs/reference/ignored.md'),
     keelsonctl: read('docs/reference/keelsonctl-reference.md'),
     proxy: read('docs/reference/programs.md'),
   }
@@ -228,6 +230,14 @@ test('no page for operators mentions protocol levels', () => {
 
 test('docs/reference/programs.md is up to date (npm run generate -- docs)', async () => {
   assert.equal(read('docs/reference/programs.md'), await programsPage())
+})
+
+test('docs/reference/ignored.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/ignored.md'), ignoredPage())
+})
+
+test('docs/reference/bitnami-values.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/bitnami-values.md'), bitnamiValuesPage())
 })
 
 test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => {

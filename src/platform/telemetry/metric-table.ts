@@ -349,17 +349,17 @@ const network = {
 }
 
 /** Metrics for etcd components that Keelson lacks. They are exported as 0 for tools that expect etcd's full list. */
-const absent = {
+export const absentMetrics = {
   storeExpires: counter('etcd_debugging_store_expires_total', 'Always 0: Keelson has no v2 store.'),
   storeWatchRequests: counter('etcd_debugging_store_watch_requests_total', 'Always 0: Keelson has no v2 store.'),
   storeWatchers: gauge('etcd_debugging_store_watchers', 'Always 0: Keelson has no v2 store.'),
+  proxyCacheHits: gauge('etcd_grpc_proxy_cache_hits_total', 'Always 0: the Keelson proxy has no cache.'),
+  proxyCacheKeys: gauge('etcd_grpc_proxy_cache_keys_total', 'Always 0: the Keelson proxy has no cache.'),
+  proxyCacheMisses: gauge('etcd_grpc_proxy_cache_misses_total', 'Always 0: the Keelson proxy has no cache.'),
 }
 
 /** Updated by `keelson grpc-proxy`. Members export them as 0, as in etcd. */
 const proxy = {
-  proxyCacheHits: gauge('etcd_grpc_proxy_cache_hits_total', 'Always 0: the Keelson proxy has no cache.'),
-  proxyCacheKeys: gauge('etcd_grpc_proxy_cache_keys_total', 'Always 0: the Keelson proxy has no cache.'),
-  proxyCacheMisses: gauge('etcd_grpc_proxy_cache_misses_total', 'Always 0: the Keelson proxy has no cache.'),
   proxyWatchersCoalescing: gauge(
     'etcd_grpc_proxy_watchers_coalescing_total',
     'Watchers of `keelson grpc-proxy` that share an upstream watch with another watcher.',
@@ -751,7 +751,7 @@ export const metricTable = {
   ...server,
   ...storage,
   ...network,
-  ...absent,
+  ...absentMetrics,
   ...proxy,
   ...grpc,
   ...keelson,

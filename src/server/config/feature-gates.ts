@@ -5,21 +5,31 @@
  */
 import { boolRemedy, parseBool } from '../../platform/command-line/go-values.ts'
 
+/** A gate that is marked `ignored` is accepted but has no effect. */
 export const featureGates = {
-  StopGRPCServiceOnDefrag: { stage: 'ALPHA', default: false },
+  StopGRPCServiceOnDefrag: { stage: 'ALPHA', default: false, ignored: true },
   InitialCorruptCheck: { stage: 'ALPHA', default: false },
   CompactHashCheck: { stage: 'ALPHA', default: false },
   LeaseCheckpoint: { stage: 'ALPHA', default: false },
-  LeaseCheckpointPersist: { stage: 'ALPHA', default: false },
+  LeaseCheckpointPersist: { stage: 'ALPHA', default: false, ignored: true },
   SetMemberLocalAddr: { stage: 'ALPHA', default: false },
-  PriorityRequest: { stage: 'ALPHA', default: false },
-  TxnModeWriteWithSharedBuffer: { stage: 'BETA', default: true },
-  FastLeaseKeepAlive: { stage: 'BETA', default: true },
-  NonBlockingDefrag: { stage: 'BETA', default: true },
-} as const satisfies { readonly [name: string]: { stage: 'ALPHA' | 'BETA'; default: boolean } }
+  PriorityRequest: { stage: 'ALPHA', default: false, ignored: true },
+  TxnModeWriteWithSharedBuffer: { stage: 'BETA', default: true, ignored: true },
+  FastLeaseKeepAlive: { stage: 'BETA', default: true, ignored: true },
+  NonBlockingDefrag: { stage: 'BETA', default: true, ignored: true },
+} as const satisfies { readonly [name: string]: { stage: 'ALPHA' | 'BETA'; default: boolean; ignored?: true } }
 
 export type FeatureGate = keyof typeof featureGates
 export type FeatureGates = { readonly [gate in FeatureGate]: boolean }
+
+/** The gates that change what a member does. */
+export type EffectiveGate = {
+  [gate in FeatureGate]: (typeof featureGates)[gate] extends { ignored: true } ? never : gate
+}[FeatureGate]
+
+export function hasEffect(gate: FeatureGate): gate is EffectiveGate {
+  return !('ignored' in featureGates[gate])
+}
 
 /** @throws Error with etcd's message for an unknown gate or a value that is not a boolean */
 export function parseFeatureGates(text: string): FeatureGates {
