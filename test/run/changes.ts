@@ -261,7 +261,7 @@ export const rows: readonly Row[] = [
   { paths: ['docs/reference/errors.md'], tests: ['test/e2e/cli/keelsonctl.test.ts'] },
   { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },
   { paths: ['docs/reference/metrics.md'], tests: ['src/platform/telemetry/'] },
-  { paths: guides('multi-region.md'), tests: ['test/sim/regions/failure-table.test.ts'] },
+  { paths: guides('experimental.md'), tests: ['test/sim/regions/failure-table.test.ts'] },
 
   // Test code that only its own directory uses
   {

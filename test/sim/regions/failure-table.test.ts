@@ -66,7 +66,7 @@ const failures: Record<string, readonly ((faults: LastingFaults, roles: Roles) =
 }
 
 function readTable(): string[][] {
-  const page = readFileSync(new URL('../../../docs/guides/multi-region.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/guides/experimental.md', import.meta.url), 'utf8')
   const lines = (page.split('### Failures')[1]?.split('\n### ')[0] ?? '').split('\n')
   return lines
     .filter((line) => line.startsWith('| '))
@@ -83,7 +83,7 @@ test('every row of the failure table has a scenario', () => {
   )
 })
 
-for (const [failure = '', _reaction, regionsServing, leadingRegion, pause = ''] of table) {
+for (const [failure = '', regionsServing, leadingRegion, pause = ''] of table) {
   test(`${failure}: ${regionsServing} regions serve after at most ${pause}`, () => {
     for (const [variant, inject] of (failures[failure] ?? []).entries()) {
       const pausesSeconds = seeds.map((seed) => {
