@@ -1,5 +1,5 @@
 /**
- * Runs every command of the Kubernetes migration guide against a real etcd with mutual TLS and authentication, and scales the release
+ * Runs every Kubernetes command of the migration guide against a real etcd with mutual TLS and authentication, and scales the release
  * while it follows. The test replaces only etcd's URLs, and adds the two values that the guide prescribes for authentication.
  */
 import assert from 'node:assert/strict'
@@ -33,9 +33,10 @@ async function findHostAddress(): Promise<string> {
   return `${a}.${b}.${(c ?? 0) - 32}.2`
 }
 
-function commandsUnder(heading: string): string[] {
-  const steps = guideSections('migration.md').get(heading) ?? assert.fail(`no commands under ${heading}`)
-  return steps.flatMap((step) => ('command' in step ? [step.command] : []))
+/** The guide's commands for Kubernetes, without those for servers, which are in the same steps. */
+function listGuideCommands(): string[] {
+  const steps = guideSections('migration.md').get('Move a running cluster') ?? assert.fail('no such section')
+  return steps.flatMap((step) => ('command' in step && /^(kubectl|helm) /.test(step.command) ? [step.command] : []))
 }
 
 test('a release follows etcd while it is scaled, and is then promoted', { skip }, async () => {
@@ -77,7 +78,7 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
       limitMs,
     )
 
-  const [namespace = '', secret = '', install = '', verify = '', ...rest] = commandsUnder('Move into a Helm release')
+  const [namespace = '', secret = '', install = '', verify = '', ...rest] = listGuideCommands()
   await shell(namespace)
   await shell(secret)
   await shell('kubectl -n keelson create secret generic login --from-literal=username=root --from-file=password')
@@ -110,8 +111,8 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
     assert.deepEqual([await replica.get('at-source'), await source.get('at-replica')], [`${replicas}`, `${replicas}`])
   }
 
-  const [promote = '', forget = '', upgrade = '', rollout = '', ...more] = commandsUnder('Promote the release')
-  assert.deepEqual([...rest, ...more], [])
+  const [promote = '', forget = '', upgrade = '', rollout = '', ...more] = rest
+  assert.deepEqual(more, [])
   // On a busy machine, the replica can lag too far for the first attempt.
   await eventually('the promotion', () => shell(promote), 60_000)
   await assert.rejects(source.kv.put('late', 'no'), /corrupt/)
