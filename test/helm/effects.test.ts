@@ -71,6 +71,21 @@ test('plain snapshots beside an encrypted archive need an explicit empty list', 
   assert.deepEqual(manifests.match(/\.db\.age|--recipient=\w+/g), ['--recipient=age1a'])
 })
 
+test('a list of recipients that mixes post-quantum and classic keys is rejected', { skip }, async () => {
+  const enabled = 'backup.enabled=true,backup.archive.enabled=true'
+  await Promise.all([
+    assert.rejects(
+      render(enabled, 'backup.recipients={age1a,age1pq1b}'),
+      /backup.recipients mixes .* remove age1a, or/,
+    ),
+    assert.rejects(
+      render(enabled, 'backup.recipients={age1a},backup.archive.recipients={age1tagpq1b,age1tag1c}'),
+      /backup.archive.recipients mixes .* remove age1tag1c, or/,
+    ),
+    render(enabled, 'backup.recipients={age1a,age1tag1b},backup.archive.recipients={age1pq1c,age1tagpq1d}'),
+  ])
+})
+
 test('values that have an effect without their switch pass', { skip: fullFormOnly || skip }, async () => {
   const s3 = 'backup.s3.endpoint=https://minio:9000,backup.s3.existingSecret=keys'
   const accepted = [

@@ -22,6 +22,7 @@
 {{- end -}}
 {{- if (.Values.follow).endpoints }}{{ include "keelson.checkFollow" . }}{{ end -}}
 {{- include "keelson.checkAccess" . -}}
+{{- include "keelson.checkRecipients" . -}}
 {{- include "keelson.checkResources" . -}}
 {{- include "keelson.checkService" .Values.service -}}
 {{- include "keelson.checkMetadata" . -}}
@@ -69,6 +70,17 @@ dependency, and a template cannot read the schema, so files/value-names.json is 
 {{- end -}}
 {{- if .Values.auth.enabled -}}
 {{- fail "auth.enabled creates a user, but a replica copies its users from the source: set only auth.existingSecret, or remove follow.endpoints after the promotion" -}}
+{{- end -}}
+{{- end }}
+
+{{/* keelsonctl rejects a mixed list, so the backups would stop. `isPostQuantum` in age-keys.ts has the same pattern. */}}
+{{- define "keelson.checkRecipients" -}}
+{{- range $path, $recipients := dict "backup.recipients" .Values.backup.recipients "backup.archive.recipients" (.Values.backup.archive).recipients -}}
+{{- $classic := list -}}
+{{- range default list $recipients }}{{ if not (regexMatch "^age1(tag)?pq1" .) }}{{ $classic = append $classic . }}{{ end }}{{ end -}}
+{{- if and $classic (lt (len $classic) (len $recipients)) -}}
+{{- fail (printf "%s mixes post-quantum and classic keys, which gives no post-quantum protection: remove %s, or replace each with a key from 'age-keygen -pq'. Keep the old private keys until their backups have expired" $path (join ", " $classic)) -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, type TestContext, test } from 'node:test'
-import { generateHybridIdentity, generateX25519Identity, identityToRecipient } from 'age-encryption'
+import { Decrypter, generateHybridIdentity, generateX25519Identity, identityToRecipient } from 'age-encryption'
 import {
   alterStore,
   fingerprintArchive,
@@ -14,7 +14,8 @@ import {
 } from '../../../test/support/archive.ts'
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
-import { encryptWithNewKey, findMixWarning, parseRecipients, readIdentities } from '../backup/age-keys.ts'
+import { macStart } from '../backup/age-header.ts'
+import { parseRecipients, readIdentities } from '../backup/age-keys.ts'
 import { segmentName } from './archive.ts'
 import { decrypt, encryptWithLabel, readLabel } from './encryption.ts'
 import { verifyArchive } from './verify.ts'
@@ -149,13 +150,49 @@ test('an invalid key is rejected without printing a private key', async (t) => {
     )
 })
 
-test('a comma separates recipients except in a comment, and a classic key next to a post-quantum one gets a warning', async () => {
-  const classic = await identityToRecipient(await generateX25519Identity())
+test('a comma separates recipients except in a comment', async (t) => {
+  const [first, second] = [(await createKey(t)).recipient, (await createKey(t)).recipient]
+  assert.deepEqual(await parseRecipients([`\ufeff# Former key,${second}\r\n${first}\r\n`]), [first])
+  assert.deepEqual(
+    await parseRecipients([`${first},# Operations, second key\n${second}, ${first}`]),
+    [first, second].toSorted(),
+  )
+})
+
+/** The private key of a tag recipient is in hardware, so these tests can only encrypt to it. */
+const classicTag = 'age1tag1q2f0sncn99m5xyd3yy32fxzmknmcdl6rsvc9556s0e28sflg7kznvf8wg62'
+const kinds = [
+  {
+    kind: 'classic',
+    generate: generateX25519Identity,
+    others: [classicTag],
+    stanzas: ['X25519', 'X25519', 'p256tagv2'],
+  },
+  { kind: 'post-quantum', generate: generateHybridIdentity, others: [], stanzas: ['mlkem768x25519', 'mlkem768x25519'] },
+]
+
+for (const { kind, generate, others, stanzas } of kinds)
+  test(`a list of ${kind} keys gets one stanza for each key, and each key decrypts`, async () => {
+    const keys = [await generate(), await generate()]
+    const recipients = await parseRecipients([...(await Promise.all(keys.map(identityToRecipient))), ...others])
+    const content = Buffer.from('content')
+    const file = await encryptWithLabel(recipients, Buffer.from('label'), content)
+    const types = file.toString('latin1', 0, file.indexOf(macStart)).match(/(?<=^-> )\S+/gm)
+    assert.deepEqual(types?.toSorted(), [...stanzas, 'keelson-archive'].toSorted())
+    for (const key of keys) {
+      const identities = new Decrypter()
+      identities.addIdentity(key)
+      assert.deepEqual(await decrypt(identities, file), content)
+    }
+  })
+
+test('a mix of post-quantum and classic keys is rejected with the keys to replace', async () => {
   const hybrid = await identityToRecipient(await generateHybridIdentity())
-  assert.deepEqual(await parseRecipients([`\ufeff# Former key,${hybrid}\r\n${classic}\r\n`]), [classic])
-  const both = await parseRecipients([`${classic},# Operations, second key\n${hybrid}, ${classic}`])
-  assert.match(findMixWarning(both) ?? '', RegExp(`no post-quantum protection: remove or replace ${classic}$`))
-  // age-encryption 0.4 rejects the mix, which would stop the backups of those who set it up with 0.8.
-  await assert.doesNotReject(encryptWithNewKey(both, Buffer.alloc(0)))
-  assert.deepEqual([findMixWarning([classic]), findMixWarning([hybrid])], [undefined, undefined])
+  for (const classic of [await identityToRecipient(await generateX25519Identity()), classicTag]) {
+    await assert.rejects(parseRecipients([hybrid, classic]), RegExp(`remove ${classic}, or .*'age-keygen -pq'`))
+    await assert.rejects(
+      encryptWithLabel([hybrid, classic], Buffer.alloc(1), Buffer.alloc(1)),
+      /incompatible recipients/,
+    )
+  }
 })

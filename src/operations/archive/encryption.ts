@@ -11,9 +11,9 @@
  *   -> keelson-archive CHECKSUM   the label; CHECKSUM covers the whole file except this line and the MAC
  *   --- MAC
  */
-import { createHash, createHmac, hkdfSync } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import type { Decrypter } from 'age-encryption'
-import { macStart } from '../backup/age-file.ts'
+import { finishHeader, macStart, toBase64 } from '../backup/age-header.ts'
 import { encryptWithNewKey, isWrongIdentity } from '../backup/age-keys.ts'
 
 const labelStart = '\n-> keelson-archive '
@@ -25,18 +25,11 @@ function asBuffer(bytes: Uint8Array): Buffer {
 
 /** Returns an age file whose `label` can be read without a key. */
 export async function encryptWithLabel(recipients: readonly string[], label: Buffer, content: Buffer): Promise<Buffer> {
-  // The checksum is known only after encryption, so the label is added afterwards. That changes the header's MAC,
-  // which is derived from the file key. The payload does not depend on the header.
-  const { file, fileKey } = await encryptWithNewKey(recipients, content)
-  const macAt = file.indexOf(macStart)
-  const stanzas = file.subarray(0, macAt)
-  const payload = file.subarray(file.indexOf('\n', macAt + 1) + 1)
+  const file = await encryptWithNewKey(recipients, content)
   // A stanza's body ends with a line that is shorter than the others, and may be empty.
   const body = toBase64(label).replace(new RegExp(`.{${stanzaColumns}}`, 'g'), '$&\n')
-  const header = `${stanzas}${labelStart}${computeChecksum(stanzas, body, payload)}\n${body}${macStart.trimEnd()}`
-  const macKey = hkdfSync('sha256', fileKey, '', 'header', 32)
-  const mac = createHmac('sha256', Buffer.from(macKey)).update(header).digest()
-  return Buffer.concat([Buffer.from(`${header} ${toBase64(mac)}\n`), payload])
+  const checksum = computeChecksum(file.stanzas, body, file.payload)
+  return Buffer.concat([finishHeader(file, `${labelStart}${checksum}\n${body}`), file.payload])
 }
 
 /** Returns the label of a file from `encryptWithLabel`, or undefined if the file does not match its checksum. */
@@ -63,9 +56,4 @@ export async function decrypt(identities: Decrypter, file: Buffer): Promise<Buff
 
 function computeChecksum(stanzas: Buffer, body: string, payload: Buffer): string {
   return createHash('sha256').update(stanzas).update(body, 'latin1').update(payload).digest('hex')
-}
-
-/** age uses base64 without padding. */
-function toBase64(bytes: Buffer): string {
-  return bytes.toString('base64').replace(/=+$/, '')
 }

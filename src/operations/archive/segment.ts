@@ -8,11 +8,13 @@
  */
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'
-import { gunzip, gzip } from 'node:zlib'
+import { gunzip, gunzipSync, gzip } from 'node:zlib'
+import { assert } from '../../base/assert.ts'
 import { WatchResponse } from '../../generated/etcdserverpb/watch.ts'
 import type { Origin } from '../../generated/keelson/origin.ts'
 import type { Event } from '../../generated/mvccpb/kv.ts'
 import { isEncrypted } from '../backup/age-file.ts'
+import { isMixed } from '../backup/age-keys.ts'
 import type { LogEnd } from '../lineage/records.ts'
 import { encryptWithLabel, readLabel } from './encryption.ts'
 
@@ -146,12 +148,22 @@ export interface EncodedSegment {
   readonly digest: string
 }
 
-/** Encrypts the segment if its header has recipients. The bytes then differ from call to call. */
+/**
+ * Encrypts the segment if its header has recipients. The bytes then differ from call to call.
+ *
+ * Releases up to 0.9 accepted a mix of post-quantum and classic recipients, to which age no longer encrypts. The archiver must still seal
+ * such a generation, and each of its keys must still restore it. The seal has no records and its header is public, so it is stored unencrypted.
+ */
 export async function encodeSegment(header: SegmentHeader, body: Buffer): Promise<EncodedSegment> {
   const head = Buffer.from(`${magic}${formatVersion}\n${JSON.stringify(header)}\n`)
   const digest = createHash('sha256').update(head).update(body).digest()
   const plain = Buffer.concat([head, body, digest])
-  if (header.recipients === undefined) return { header, bytes: plain, digest: digest.toString('hex') }
+  const unencrypted = { header, bytes: plain, digest: digest.toString('hex') }
+  if (header.recipients === undefined) return unencrypted
+  if (isMixed(header.recipients)) {
+    assert(gunzipSync(body).length === 0, 'no record is added to a generation with mixed recipients', header.generation)
+    return unencrypted
+  }
   const bytes = await encryptWithLabel(header.recipients, head, plain)
   return { header, bytes, digest: sha256(bytes).toString('hex') }
 }

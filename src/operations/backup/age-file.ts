@@ -6,15 +6,15 @@
  * A chunk is 64 KiB of plaintext sealed with ChaCha20-Poly1305. Its nonce holds its position and whether it is the final
  * one, so chunks can be read in any order, and a moved, missing or added chunk is detected.
  *
- * The `age-encryption` library writes and checks the header. The chunks use `node:crypto`, because the library's cipher
+ * The `age-encryption` library wraps the file key and checks the header. The chunks use `node:crypto`, because the library's cipher
  * is plain JavaScript, and the library cannot seek.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto'
 import type { Decrypter } from 'age-encryption'
-import { defined } from '../../base/assert.ts'
 import { noteBufferGarbage } from '../../base/buffer-garbage.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { SizedFile } from '../../platform/io/files.ts'
+import { finishHeader, macStart } from './age-header.ts'
 
 /** The reader lacks the private key for a file. The file itself is intact. */
 export class IdentityNeeded extends Error {
@@ -37,10 +37,8 @@ export interface Envelope {
 }
 
 const intro = 'age-encryption.org/v1\n'
-/** Begins the last line of the header. */
-export const macStart = '\n--- '
 /** age ignores a stanza of an unknown type, but authenticates it. */
-const verifiedStanza = 'keelson-verified'
+const verifiedStanza = '\n-> keelson-verified\n'
 const algorithm = 'chacha20-poly1305'
 const nonceBytes = 16
 const tagBytes = 16
@@ -90,15 +88,15 @@ function deriveEnvelope(head: Buffer, fileKey: Uint8Array): Envelope {
  */
 export async function createEnvelope(recipients: readonly string[], { isVerified = false } = {}): Promise<Envelope> {
   const { encryptWithNewKey } = await import('./age-keys.ts')
-  const { file, fileKey } = await encryptWithNewKey(recipients, Buffer.alloc(0), isVerified ? [verifiedStanza] : [])
-  const header = defined(findHead(file), 'the library writes a header').subarray(0, -nonceBytes)
+  const file = await encryptWithNewKey(recipients, Buffer.alloc(0))
+  const header = finishHeader(file, isVerified ? verifiedStanza : '')
   // The library has used its own nonce for the empty payload.
-  return deriveEnvelope(Buffer.concat([header, randomBytes(nonceBytes)]), fileKey)
+  return deriveEnvelope(Buffer.concat([header, randomBytes(nonceBytes)]), file.fileKey)
 }
 
 /** True if the file's writer has checked the snapshot. A file from the `age` program may hold one that was already damaged. */
 export function wasVerified({ head }: Envelope): boolean {
-  return head.includes(`\n-> ${verifiedStanza}\n`)
+  return head.includes(verifiedStanza)
 }
 
 /**

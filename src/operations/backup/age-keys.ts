@@ -1,10 +1,11 @@
 /** Reads age keys, and wraps file keys with the `age-encryption` library, which is slow to load. */
 import { Decrypter, Encrypter, Stanza } from 'age-encryption'
-import { defined } from '../../base/assert.ts'
+import { assert, defined } from '../../base/assert.ts'
 import { decodeKeyFile } from '../../base/decode-text.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { badArguments } from '../../platform/command-line/failure.ts'
 import { readInputFile, readInputStream } from '../../platform/io/input-file.ts'
+import { macStart, type UnfinishedFile } from './age-header.ts'
 
 /** Standard input can be read only once, and a command may open several files. */
 let standardInput: Promise<Buffer> | undefined
@@ -17,7 +18,7 @@ async function readIdentityFile(path: string): Promise<Buffer> {
 
 /**
  * Checks public keys, and returns them sorted and without duplicates. Each value may be the text of a recipients file.
- * @throws Failure for an invalid key. The message never contains a private key.
+ * @throws Failure for an invalid key, or a mix of post-quantum and classic keys. The message never contains a private key.
  */
 export async function parseRecipients(given: readonly string[]): Promise<string[]> {
   const remedy = "give a public key that begins with age1, as 'age-keygen -y KEY_FILE' prints it"
@@ -34,6 +35,14 @@ export async function parseRecipients(given: readonly string[]): Promise<string[
       throw badArguments(`--recipient ${JSON.stringify(recipient)} is not a supported age recipient: ${remedy}`)
     }
   }
+  if (isMixed(recipients)) {
+    const classic = recipients.filter((recipient) => !isPostQuantum(recipient))
+    throw badArguments(
+      'no backup is saved, because --recipient mixes post-quantum and classic keys, which gives no post-quantum protection: ' +
+        `remove ${classic.join(', ')}, or replace each with a key from 'age-keygen -pq'. ` +
+        'Keep the old private keys until their backups have expired',
+    )
+  }
   return recipients
 }
 
@@ -43,11 +52,14 @@ function listRecipients(text: string): string[] {
   return keys.map((key) => key.trim()).filter((key) => key !== '')
 }
 
-/** age rejects such a mix. The manual of 0.8 accepts it, and an upgrade must not stop the backups. */
-export function findMixWarning(recipients: readonly string[]): string | undefined {
-  const classic = recipients.filter((recipient) => !/^age1(tag)?pq1/.test(recipient))
-  if (classic.length === 0 || classic.length === recipients.length) return undefined
-  return `--recipient mixes post-quantum and classic keys, so the backup has no post-quantum protection: remove or replace ${classic.join(', ')}`
+/** The chart's `keelson.checkRecipients` has the same pattern. */
+function isPostQuantum(recipient: string): boolean {
+  return /^age1(tag)?pq1/.test(recipient)
+}
+
+/** True if the list has post-quantum and classic keys. age decrypts a file for such a list, but does not encrypt one. */
+export function isMixed(recipients: readonly string[]): boolean {
+  return recipients.some(isPostQuantum) && !recipients.every(isPostQuantum)
 }
 
 /**
@@ -92,24 +104,33 @@ function listKeyLines(text: string): { key: string; line: number }[] {
   return lines.filter(({ key }) => key !== '' && !key.startsWith('#'))
 }
 
-/** Returns an age file, and the random key from which its header's MAC and its payload key are derived. */
-export async function encryptWithNewKey(
-  recipients: readonly string[],
-  content: Buffer,
-  stanzaTypes: readonly string[] = [],
-): Promise<{ file: Buffer; fileKey: Uint8Array }> {
+/**
+ * Encrypts `content` to recipients of one kind.
+ *
+ * The library reveals the file key only to a recipient, so this function adds one. The library rejects a mix of post-quantum and classic
+ * recipients, and tells a recipient's kind by the type of its stanza. The added recipient therefore returns an empty stanza of the same
+ * kind as the others, which is cut from the result.
+ */
+export async function encryptWithNewKey(recipients: readonly string[], content: Buffer): Promise<UnfinishedFile> {
+  assert(recipients.length > 0, 'a file has a recipient')
+  const placeholder = recipients.some(isPostQuantum) ? 'mlkem768x25519' : 'X25519'
   let fileKey: Uint8Array | undefined
   const encrypter = new Encrypter()
   for (const recipient of recipients) encrypter.addRecipient(recipient)
   encrypter.addRecipient({
     wrapFileKey(key) {
       fileKey = key
-      return stanzaTypes.map((type) => new Stanza([type], new Uint8Array()))
+      return [new Stanza([placeholder], new Uint8Array())]
     },
   })
-  const file = await encrypter.encrypt(content)
+  const encrypted = await encrypter.encrypt(content)
+  const file = Buffer.from(encrypted.buffer, encrypted.byteOffset, encrypted.byteLength)
+  const headerEnd = `\n-> ${placeholder}\n${macStart}`
+  const placeholderAt = file.indexOf(headerEnd)
+  assert(placeholderAt > 0, "the library writes the last recipient's stanza last")
   return {
-    file: Buffer.from(file.buffer, file.byteOffset, file.byteLength),
+    stanzas: file.subarray(0, placeholderAt),
+    payload: file.subarray(file.indexOf('\n', placeholderAt + headerEnd.length) + 1),
     fileKey: defined(fileKey, 'the library wraps the key for each recipient'),
   }
 }

@@ -58,7 +58,7 @@ ${archiveHelp}`,
     if (waitForClusterMs < 0)
       throw badArguments(`--wait-for-cluster is ${waitForClusterMs}ms: give a duration such as 10m, or 0`)
     const takeOver = given.has('take-over') ? parseFlag('take-over', flags['take-over'], parseClusterId) : undefined
-    const recipients = await readRecipients(flags, given, (line) => session.printStderr(line))
+    const recipients = await readRecipients(flags, given)
     const { parseRetention } = await import('../../../operations/archive/retention.ts')
     const retention = parseFlag('keep', flags.keep, parseRetention)
     const metricsAddress =

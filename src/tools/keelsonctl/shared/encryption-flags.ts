@@ -19,15 +19,11 @@ export function recipientFlag(help: string): FlagSpec<readonly string[]> {
 export async function readRecipients(
   flags: { readonly recipient: readonly string[] },
   given: ReadonlySet<string>,
-  warn: (line: string) => void,
 ): Promise<readonly string[]> {
   if (!given.has('recipient')) return []
   // An unset variable in a script must not turn encryption off.
   if (flags.recipient.length === 0)
     throw badArguments('--recipient is empty: give an age public key, which begins with age1')
-  const { findMixWarning, parseRecipients } = await import('../../../operations/backup/age-keys.ts')
-  const recipients = await parseRecipients(flags.recipient)
-  const warning = findMixWarning(recipients)
-  if (warning !== undefined) warn(`Warning: ${warning}`)
-  return recipients
+  const { parseRecipients } = await import('../../../operations/backup/age-keys.ts')
+  return parseRecipients(flags.recipient)
 }

@@ -76,7 +76,7 @@ history's oldest snapshots until the new one fits, and warns. It does so only if
     if (keep > 0 && !isSeries(pattern))
       throw badArguments('--keep needs {time} in the last part of the name, to tell snapshots apart')
     const warn = (message: string): void => session.printStderr(`Warning: ${message}`)
-    const recipients = await readRecipients(flags, given, (line) => session.printStderr(line))
+    const recipients = await readRecipients(flags, given)
     if (recipients.length === 0 && pattern.endsWith('.age'))
       warn(`${pattern} is not encrypted, because --recipient is not given`)
     const isOffline = given.has('data-dir')
