@@ -46,3 +46,21 @@ test('freeing a Buffer discards no code that a member has optimized', () => {
   const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
   assert.equal(stdout, '[0,0]\n', stderr)
 })
+
+test('an object starts in the young generation, even if all earlier objects of its literal have survived', () => {
+  const program = `
+    import { applyProfile, chooseProfile } from './src/server/app/runtime-profile.ts'
+    applyProfile(chooseProfile(2 ** 30))
+    const isYoung = new Function('object', 'return %InYoungGeneration(object)')
+    const create = (revision) => ({ revision })
+    const survivors = []
+    let young = 0
+    for (let batch = 0; batch < 100; batch++) {
+      for (let i = 0; i < 10_000; i++) survivors.push(create(i))
+      if (isYoung(survivors.at(-1))) young++
+    }
+    console.log(young)`
+  const flags = ['--input-type=module', '--allow-natives-syntax', '--max-semi-space-size=1', '--single-threaded']
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, '-e', program], { encoding: 'utf8' })
+  assert.ok(Number(stdout) > 90, `${stdout}${stderr}`)
+})

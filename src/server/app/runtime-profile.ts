@@ -61,6 +61,12 @@ export function chooseProfile(limitBytes: number): RuntimeProfile {
 const compilerFlags = ['--invocation-count-for-turbofan=30000', '--no-profile-guided-optimization']
 
 /**
+ * Once a collection finds most objects of a literal alive, as in a batch of writes or events, V8 would allocate all later ones in the
+ * old generation. They and their Buffers die within milliseconds, but only a full collection would then free them.
+ */
+const noPretenuringFlag = '--no-allocation-site-pretenuring'
+
+/**
  * Applies the settings that NODE_OPTIONS does not accept, and keeps the user's own V8 flags. Call it once, before the member opens its data.
  *
  * On the command line, these flags would need a restart, and would make Node.js recompile all of its built-in modules.
@@ -76,6 +82,7 @@ export function applyProfile({
   for (const flag of [
     `--heap-growing-percent=${heapGrowingPercent}`,
     ...(optimizesForSize ? ['--optimize-for-size'] : []),
+    noPretenuringFlag,
     ...compilerFlags,
   ])
     if (!given.includes(flagName(flag))) setFlagsFromString(flag)
