@@ -193,10 +193,6 @@ function withSharedKey(index: KeyIndex, kv: KeyValue): KeyValue {
  * @returns the last revision covered, or undefined if all changes are covered
  */
 export async function loadPrevious(state: StoreState, changes: readonly Change[]): Promise<number | undefined> {
-  /**
-   * The latest key-value seen for each key in `changes`. It is usually the previous value of that key's next change.
-   */
-  const seen = new Map<string, KeyValue>()
   let bytes = 0
   let waiting: { readonly change: Change; readonly ref: RowRef }[] = []
   let waitingBytes = 0
@@ -212,7 +208,7 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
   }
   for (const [i, change] of changes.entries()) {
     if (i % changesPerYield === changesPerYield - 1) await state.waitForTurn()
-    const { modRevision, key } = change.kv
+    const { modRevision } = change.kv
     const isNewRevision = modRevision !== changes[i - 1]?.kv.modRevision
     if (isNewRevision && (waiting.length >= loadRows || waitingBytes >= messageBytesMax)) await loadWaiting()
     if (isNewRevision && bytes >= messageBytesMax) {
@@ -225,12 +221,11 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
     }
     const isReadable = change.previousOnDisk && modRevision > state.compactRevision
     const ref = isReadable ? findPreviousRow(state.index, change) : undefined
-    const before = seen.get(key)
-    seen.set(key, change.kv)
+    const earlier = ref === undefined ? undefined : findChange(changes, ref)
     if (ref === undefined) {
       change.previousOnDisk = false
       if (change.previous !== undefined) bytes += keyValueBytes(change.previous)
-    } else if (before?.modRevision === ref.main) bytes += setPrevious(change, before)
+    } else if (earlier !== undefined) bytes += setPrevious(change, earlier.kv)
     else {
       const row = state.rowInMemory(ref.main, ref.sub, noRows)
       if (row !== undefined) bytes += setPrevious(change, decodeRow(row))
@@ -241,6 +236,21 @@ export async function loadPrevious(state: StoreState, changes: readonly Change[]
     }
   }
   await loadWaiting()
+  return undefined
+}
+
+/** Returns the change that wrote a row, if it is among `changes`, which are in revision order. */
+function findChange(changes: readonly Change[], { main, sub }: RowRef): Change | undefined {
+  let low = 0
+  let high = changes.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    const change = changes[middle] as Change
+    const order = change.kv.modRevision - main || change.sub - sub
+    if (order === 0) return change
+    if (order < 0) low = middle + 1
+    else high = middle
+  }
   return undefined
 }
 
