@@ -6,6 +6,7 @@ import { quoteShellWord } from '../../base/shell-word.ts'
 import { adviseOnPermissions } from '../../platform/io/permission-advice.ts'
 import type { Logger } from '../../platform/telemetry/log.ts'
 import { errorText } from '../../platform/telemetry/log-format.ts'
+import { startupExitCodes } from '../../rules/exit-codes.ts'
 import { readRocksDbVersion } from '../../storage/engine/rocksdb/loader.ts'
 import type { Config } from '../config/config.ts'
 import { failedStartMessage } from '../config/config-error.ts'
@@ -16,7 +17,6 @@ import {
   exitCodeForError,
   isDataLost,
   isUnknownFormat,
-  startupExitCodes,
 } from '../member/directory/startup-error.ts'
 import { WrongDirectory } from '../member/identity/wrong-directory.ts'
 import {

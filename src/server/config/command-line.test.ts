@@ -181,6 +181,14 @@ test('--version starts with the line that tools parse, and --help lists every fl
   }
 })
 
+test('--help explains the exit codes', () => {
+  const help = parse(['--help'])
+  assert.ok(help.kind === 'exit')
+  const [, section = ''] = help.stdout.split('\nExit codes:\n')
+  assert.deepEqual(section.match(/(?<=^ {2})\d+/gm)?.map(Number), [0, 1, 2, 3, 4, 5, 6, 7, 130, 143])
+  assert.match(section, /^ {2}7 .*\n.*Do not delete the data directory/m)
+})
+
 // Precedence, and conflicts between sources.
 test('an environment variable applies if its flag is absent, unless it is empty', () => {
   const config = run([], { ETCD_NAME: 'a', KEELSON_MAX_TXN_OPS: '5', ETCD_DATA_DIR: '' })

@@ -3,6 +3,7 @@
  * setting writes a log line and exits with 1.
  */
 import type { DeferredLogLine } from '../../platform/telemetry/log.ts'
+import { startupExitCodes } from '../../rules/exit-codes.ts'
 
 /** Aborts startup. Caught only by `parseCommandLine`. */
 export class ConfigError extends Error {
@@ -20,7 +21,7 @@ export class ConfigError extends Error {
 
 /** The command line cannot be parsed. Exits with 2. */
 export function usageError(message: string, options?: ErrorOptions): ConfigError {
-  return new ConfigError(2, message, undefined, options)
+  return new ConfigError(startupExitCodes.badFlags, message, undefined, options)
 }
 
 /** The settings are invalid or conflict. Exits with 1. */

@@ -1,4 +1,5 @@
-/** Renders `keelson --help` from the flag table. */
+/** Renders `keelson --help` from the tables of flags and exit codes. */
+import { exitCodeHelp } from '../../rules/exit-codes.ts'
 import { aliases, aliasesOf, controlFlags, type Flag, flagNames, flags, type Section } from './flags.ts'
 
 /** The title of each section, in display order. */
@@ -48,6 +49,11 @@ export function helpText(): string {
   const ignored = flagNames.filter((name) => flags[name].ignored)
   lines.push('', 'Accepted for compatibility with etcd, but ignored:')
   lines.push(...wrap(ignored.map((name) => `--${name}`)))
+  lines.push('', 'Exit codes:')
+  for (const [code, { meaning, remedy }] of Object.entries(exitCodeHelp)) {
+    lines.push(`  ${code.padEnd(4)}${meaning}`)
+    if (remedy !== undefined) lines.push(`      ${remedy}`)
+  }
   return `${lines.join('\n')}\n`
 }
 

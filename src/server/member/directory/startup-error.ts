@@ -1,10 +1,8 @@
-/**
- * Exit codes for a member that must not start. These cases need an operator's decision, and restarting does not help,
- * so each has its own code.
- */
+/** The errors with which a member must not start, and their exit codes. */
 
 import { LogDiverged } from '../../../consensus/raft/divergence.ts'
 import { LogRolledBack } from '../../../consensus/raft/follower.ts'
+import { startupExitCodes } from '../../../rules/exit-codes.ts'
 import { encodeVersion, supportedLevel } from '../../../state/cluster/protocol-level.ts'
 import { isCompatibleWithCluster } from '../../../state/cluster/versions.ts'
 import { isStateDamage } from '../../../storage/engine/damage.ts'
@@ -13,21 +11,6 @@ import { WalCorruptError, WalFormatError } from '../../../storage/wal/errors.ts'
 import { HistoryDiverged } from '../condition/markers.ts'
 import { WrongDirectory } from '../identity/wrong-directory.ts'
 import type { StateMachine } from '../state/state-machine.ts'
-
-export const startupExitCodes = {
-  /** A flag contradicts the state of the cluster. Invalid command lines exit with the same code. */
-  badFlags: 2,
-  /** The data directory, or the id derived from the flags, belongs to a different cluster than the peers. */
-  wrongCluster: 3,
-  /** This member's id was removed from the cluster. Ids are never reused. */
-  removed: 4,
-  /** `--initial-cluster` does not match the members of the cluster being joined. */
-  membersDisagree: 5,
-  /** This program is older than the cluster version, or has a different major version. */
-  incompatibleVersion: 6,
-  /** This member has participated in the cluster before but has lost its data. */
-  dataLost: 7,
-} as const
 
 export class StartupError extends Error {
   override readonly name = 'StartupError'

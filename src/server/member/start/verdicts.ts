@@ -11,7 +11,7 @@ import { defined } from '../../../base/assert.ts'
 import { hexId } from '../../../base/bytes.ts'
 import { majoritySize } from '../../../consensus/raft/quorum.ts'
 import type { MemberInfo } from '../../../protocols/api/calls/member-port.ts'
-import type { startupExitCodes } from '../directory/startup-error.ts'
+import type { startupExitCodes } from '../../../rules/exit-codes.ts'
 
 /** The default of `--initial-advertise-peer-urls`. Configuration templates also spell it out. */
 export const unsetUrl = 'http://localhost:2380'

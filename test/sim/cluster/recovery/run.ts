@@ -2,7 +2,7 @@
  * Runs one schedule with repair on or off, and records what the clients and the disks show. The run with repair on then
  * goes on with faults that pass, and ends with the tenth rule.
  */
-import { startupExitCodes } from '../../../../src/server/member/directory/startup-error.ts'
+import { startupExitCodes } from '../../../../src/rules/exit-codes.ts'
 import { damagesLog, drawSchedule, type Schedule } from '../../../support/fault-schedule.ts'
 import { within } from '../checks/recovery.ts'
 import type { Machine } from '../machine.ts'
