@@ -441,7 +441,7 @@ const keelson = {
   ),
   compactToFitCurrentValues: gauge(
     'keelson_compact_to_fit_current_values_ratio',
-    'Fraction of the quota or the memory budget that no compaction can free. 0 except on a leader that has used 80% of either.',
+    'Fraction of the quota or the memory budget that no compaction can free. 0 except on a leader that is close to a compaction to fit: from 80% of the quota, and from 80% of the memory budget or earlier.',
   ),
   memoryDataBytes: gauge('keelson_memory_data_bytes', 'Estimated memory used by keys, revisions, leases and users.'),
   memoryLimitBytes: gauge('keelson_memory_limit_bytes', 'Memory limit from which the member sizes its pools.'),
