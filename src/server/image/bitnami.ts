@@ -15,7 +15,7 @@ export const scriptAuthVariable = 'KEELSON_SCRIPT_ENABLES_AUTH'
 const backupAdvice = 'schedule backups as in docs/guides/backup.md'
 const chartAdvice = "Keelson's own chart manages the members: see docs/guides/migration-bitnami.md"
 /** The variables that have no effect, each with the reason or the alternative. */
-const ignoredVariables: Readonly<Record<string, string>> = {
+export const ignoredVariables: Readonly<Record<string, string>> = {
   ETCD_DISASTER_RECOVERY:
     'a member never replaces its data with an older snapshot: see docs/guides/backup.md#recovering-a-data-directory',
   ETCD_SNAPSHOTS_DIR: backupAdvice,
@@ -38,7 +38,7 @@ const scriptVariables = [
 ]
 
 /** For each of these, `NAME_FILE` may name a file that holds the value. */
-const fileVariables = [
+export const fileVariables: readonly string[] = [
   ...scriptVariables,
   ...['ETCD_NAME', 'ETCD_LOG_LEVEL', 'ETCD_INITIAL_CLUSTER', 'ETCD_INITIAL_CLUSTER_TOKEN'],
   ...['ETCD_LISTEN_CLIENT_URLS', 'ETCD_ADVERTISE_CLIENT_URLS'],
