@@ -1,5 +1,6 @@
 /** Renders the table of `doctor`'s checks in docs/guides/keelsonctl.md. A check without a row does not compile. */
 import type { CheckName } from '../src/operations/doctor/finding.ts'
+import { replaceTable } from './replace-table.ts'
 
 // biome-ignore format: one row for each check
 const checks: Readonly<Record<CheckName, readonly [warning: string, critical: string]>> = {
@@ -46,8 +47,6 @@ const header = '| Check | Warning | Critical |\n|---|---|---|\n'
 
 /** Replaces the rows of the table in `page`. */
 export function withDoctorTable(page: string): string {
-  const start = page.indexOf(header)
-  if (start < 0) throw new Error(`the page has no table with the header ${JSON.stringify(header)}`)
   const rows = Object.entries(checks).map(([name, cells]) => `| \`${name}\` | ${cells.join(' | ')} |`)
-  return `${page.slice(0, start)}${header}${rows.join('\n')}${page.slice(page.indexOf('\n\n', start))}`
+  return replaceTable(page, header, rows)
 }

@@ -6,8 +6,11 @@ import { referencePage } from '../src/tools/keelsonctl/help/reference-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
 import { bitnamiValuesPage } from './bitnami-values-page.ts'
+import { bitnamiVariablesPage } from './bitnami-variables-page.ts'
+import { dataDirectoryPage } from './data-directory-page.ts'
 import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
+import { withExitCodes } from './exit-codes-table.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
 import { ignoredPage } from './ignored-page.ts'
 import { programsPage } from './programs-page.ts'
@@ -22,5 +25,9 @@ writeFileSync(new URL('bitnami-values.md', reference), bitnamiValuesPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
 const keelsonctlPage = new URL('../guides/keelsonctl.md', reference)
 writeFileSync(keelsonctlPage, withDoctorTable(readFileSync(keelsonctlPage, 'utf8')))
+writeFileSync(new URL('bitnami-variables.md', reference), bitnamiVariablesPage())
+writeFileSync(new URL('data-directory.md', reference), dataDirectoryPage())
+const operationsPage = new URL('../guides/operations.md', reference)
+writeFileSync(operationsPage, withExitCodes(readFileSync(operationsPage, 'utf8')))
 writeFileSync(metricsPagePath, metricsPage())
 writeFileSync(dashboardPath, dashboardText())

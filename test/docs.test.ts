@@ -5,12 +5,15 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { bitnamiValuesPage } from '../scripts/bitnami-values-page.ts'
+import { bitnamiVariablesPage } from '../scripts/bitnami-variables-page.ts'
+import { dataDirectoryPage } from '../scripts/data-directory-page.ts'
 import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
+import { withExitCodes } from '../scripts/exit-codes-table.ts'
 import { ignoredPage } from '../scripts/ignored-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
+import { startupExitCodes } from '../src/rules/exit-codes.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
-import { startupExitCodes } from '../src/server/member/directory/startup-error.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
 import { releases } from './support/releases.ts'
 
@@ -215,10 +218,21 @@ test('no page runs a Keelson program through npx, which would download a package
 })
 
 test('the systemd unit does not restart a member after a permanent failure', () => {
-  const page = read('docs/guides/operations.md')
   const [, unit = ''] = /^RestartPreventExitStatus=(.*)$/m.exec(read('docs/guides/install.md')) ?? []
   assert.deepEqual(unit.split(' ').map(Number), Object.values(startupExitCodes))
-  for (const code of Object.values(startupExitCodes)) assert.match(page, new RegExp(`^\\| ${code} \\| `, 'm'))
+})
+
+test('the table of exit codes is up to date (npm run generate -- docs)', () => {
+  const page = read('docs/guides/operations.md')
+  assert.equal(page, withExitCodes(page))
+})
+
+test('docs/reference/data-directory.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/data-directory.md'), dataDirectoryPage())
+})
+
+test('docs/reference/bitnami-variables.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/bitnami-variables.md'), bitnamiVariablesPage())
 })
 
 test('no page for operators mentions protocol levels', () => {

@@ -239,6 +239,7 @@ export const rows: readonly Row[] = [
     kubernetes: ['backup/chart-latest'],
   },
   { paths: guides('client.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
+  { paths: guides('capacity.'), tests: ['src/server/member/space/fit-plan'] },
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.long.test.ts'] },
   { paths: guides('backup.md'), tests: ['test/e2e/backup/archive.test.ts'] },
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Random } from '../../../../test/support/random.ts'
 import {
@@ -9,6 +10,7 @@ import {
   type FitFacts,
   type FitLimit,
   findOverrunLimit,
+  fitLimits,
   measureMemoryPressure,
   planFit,
   type Spared,
@@ -85,6 +87,42 @@ for (const [name, facts, expected] of plans) {
     )
   })
 }
+
+const readGuide = (name: string) => readFileSync(new URL(`../../../../docs/guides/${name}`, import.meta.url), 'utf8')
+
+/** Lowers the usage in steps of a tenth of a percent, until the plan no longer matches, and returns that usage in whole percent. */
+function findThreshold(limit: FitLimit, more: Partial<FitFacts>, matches: (plan: FitCompaction) => boolean): number {
+  const facts = store(100, 20, more, limit)
+  for (let permille = 999; ; permille--) {
+    const { compaction } = planFit({ ...facts, usage: { ...facts.usage, [limit]: permille / 1000 } })
+    if (compaction === undefined || !matches(compaction)) return Math.round(permille / 10)
+  }
+}
+
+function findThresholds(limit: FitLimit, more: Partial<FitFacts> = {}): number[] {
+  return [
+    findThreshold(limit, more, () => true),
+    findThreshold(limit, more, ({ urgentRevision }) => urgentRevision !== undefined),
+    findThreshold(limit, more, ({ isFull }) => isFull),
+  ]
+}
+
+for (const limit of fitLimits) {
+  test(`the capacity guide has the thresholds and targets for the limit "${limit}"`, () => {
+    const pattern = /^\| (?<quota>\d+)% \| (?<memory>\d+)%.*\| (?<target>\d+)% \|$/gm
+    const rows = [...readGuide('capacity.md').matchAll(pattern)]
+    const column = (name: string) => rows.map(({ groups }) => Number(groups?.[name]))
+    assert.deepEqual(column(limit), findThresholds(limit))
+    const { revision, urgentRevision = 0 } = planFit(store(100, 20, {}, limit)).compaction ?? assert.fail()
+    assert.deepEqual(column('target'), [100 - revision, 100 - urgentRevision, 100 - urgentRevision])
+  })
+}
+
+test('in the diagram, the reserve for requests moves only the first threshold of the memory budget', () => {
+  const marks = readGuide('capacity.svg').match(/(?<=class="mark"[^>]*>)\d+(?=%)/g)
+  const drawn = { memoryCapacity: 0.7 }
+  assert.deepEqual(marks?.map(Number), [...findThresholds('quota', drawn), ...findThresholds('memory', drawn)])
+})
 
 test('history is kept if the current values have used up the other limit', () => {
   const { usage, forecasts, ...rest } = store(96, 10)

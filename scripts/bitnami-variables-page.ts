@@ -1,7 +1,7 @@
 /** Renders docs/reference/bitnami-variables.md from the tables by which the image reads those variables. */
 import { fileVariables, ignoredVariables } from '../src/server/image/bitnami.ts'
 
-export function bitnamiPage(): string {
+export function bitnamiVariablesPage(): string {
   const rows = Object.entries(ignoredVariables).map(([name, advice]) => `| \`${name}\` | ${advice} |`)
   const effective = fileVariables.filter((name) => !(name in ignoredVariables)).toSorted()
   return `# Bitnami's variables
