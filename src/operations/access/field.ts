@@ -50,11 +50,12 @@ export class Field {
     })
   }
 
-  /** The fields of a mapping that may have only these names. */
-  fields<Name extends string>(...names: Name[]): Record<Name, Field> {
+  /** The fields of a mapping that may have only the names in `table`. */
+  fields<Name extends string>(table: Readonly<Record<Name, string>>): Record<Name, Field> {
+    const names = Object.keys(table)
     const given = new Map(this.entries())
     for (const [name, field] of given) {
-      if ((names as string[]).includes(name)) continue
+      if (names.includes(name)) continue
       const near = suggestName(name, names)
       throw field.error(`is unknown. ${near === undefined ? `Use ${names.join(', ')}` : `Write ${near}`}`)
     }

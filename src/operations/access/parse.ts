@@ -1,4 +1,4 @@
-/** Reads a declaration from YAML or JSON. docs/guides/access.md#fields-of-a-declaration describes the format. */
+/** Reads a declaration from YAML or JSON. `field-table.ts` lists its fields. */
 import { keyFromBytes, openEnd, prefixEnd } from '../../base/bytes.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { formatKey, unescapeKey } from '../../base/format-key.ts'
@@ -20,6 +20,7 @@ import {
   rootName,
 } from './declaration.ts'
 import { Field } from './field.ts'
+import { fieldTable } from './field-table.ts'
 
 export const declarationLimits: ParseOptions = { bytesMax: 4 << 20, valuesMax: { json: 100_000, yaml: 100_000 } }
 
@@ -31,8 +32,8 @@ export function parseDeclaration(text: string, format: FileFormat | undefined): 
   if (second !== undefined)
     throw new PositionError(second.at, 'a second document starts here. Merge it into the first.')
   const top = new Field(document)
-  const { owner, auth, quotas } = top.fields('owner', 'auth', 'quotas')
-  const { enabled, users, roles } = auth.fields('enabled', 'users', 'roles')
+  const { owner, auth, quotas } = top.fields(fieldTable['the top level'])
+  const { enabled, users, roles } = auth.fields(fieldTable.auth)
   const declaredUsers = new Map<string, DeclaredUser>()
   const absentUsers = new Set<string>()
   for (const [name, field] of users.declaredEntries()) {
@@ -60,7 +61,7 @@ function readUser(name: string, user: Field): DeclaredUser | 'absent' {
   const inline = user.entries().find(([key]) => key === 'password')?.[1]
   if (inline !== undefined)
     throw inline.error('must not be written into the declaration. Use passwordFile or passwordEnv')
-  const fields = user.fields('passwordFile', 'passwordEnv', 'certificate', 'roles', 'permissions', 'absent')
+  const fields = user.fields(fieldTable['a user'])
   // The other fields are ignored, because Helm merges new values into the earlier ones.
   if (fields.absent.boolean()) {
     if (name === rootName) throw fields.absent.error('cannot be true, because root is never deleted. Remove the field')
@@ -98,11 +99,11 @@ function readRole(name: string, role: Field): readonly Permission[] {
       `has a reserved name. Use one that is not ${rootName} or ${restoreHoldRole}, and starts with neither ${ownRolePrefix} nor ${ledgerRolePrefix}`,
     )
   }
-  return role.fields('permissions').permissions.items().map(readPermission)
+  return role.fields(fieldTable['a role']).permissions.items().map(readPermission)
 }
 
 function readPermission(permission: Field): Permission {
-  const fields = permission.fields('prefix', 'key', 'rangeEnd', 'access', 'escaped')
+  const fields = permission.fields(fieldTable['a permission'])
   const [prefix, key, end] = [fields.prefix, fields.key, fields.rangeEnd].map((field) => {
     const text = field.text()
     return text === undefined ? undefined : toBytes(text, field, fields.escaped.boolean())
@@ -124,7 +125,7 @@ function readPermission(permission: Field): Permission {
 }
 
 function readQuota(name: string, quota: Field): [string, QuotaLimits] {
-  const fields = quota.fields('bytes', 'keys', 'writeBytesPerSecond', 'escaped')
+  const fields = quota.fields(fieldTable['a quota'])
   // Kubernetes writes decimal units without the B.
   const parseSize = (text: string): number => parseByteLimit(text.replace(/[kKMGT]$/, '$&B'))
   const limits = QuotaLimits.create({

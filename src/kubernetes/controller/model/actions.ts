@@ -7,6 +7,7 @@
  */
 import type { VoterActivity } from '../../../consensus/raft/quorum-guard.ts'
 import type { PermittedRestore } from '../../../generated/keelson/lifecycle.ts'
+import type { ConditionType } from './condition-table.ts'
 import type { KubeClaim, VolumeSpec } from './kube.ts'
 import type { BootstrapRecord, ObservedCluster, ObservedSet, ObservedState } from './observed.ts'
 import type { PodView } from './pod-state.ts'
@@ -168,25 +169,6 @@ export const noticeReasons = [
   'AccessFailed',
 ] as const
 export type NoticeReason = (typeof noticeReasons)[number]
-
-export const conditionTypes = [
-  'Available',
-  'Progressing',
-  'Degraded',
-  'MembershipSynced',
-  'QuorumHealthy',
-  'ScaleHeld',
-  'Hibernated',
-  'Paused',
-  'SplitBrain',
-  'VolumesSynced',
-  'AccessSynced',
-  'CertificatesSynced',
-  'Initialized',
-  'Restoring',
-  'Settled',
-] as const
-export type ConditionType = (typeof conditionTypes)[number]
 
 export interface Condition {
   readonly type: ConditionType

@@ -4,7 +4,8 @@
  * `NoAnswer` that no leader responded, and `Nothing` that no step is running or blocked.
  */
 
-import type { Condition, ConditionType, NoticeReason, Plan } from '../model/actions.ts'
+import type { Condition, NoticeReason, Plan } from '../model/actions.ts'
+import type { ConditionType } from '../model/condition-table.ts'
 import type { ObservedState } from '../model/observed.ts'
 import { originNotice } from './origin.ts'
 import { volumeCondition } from './volumes.ts'

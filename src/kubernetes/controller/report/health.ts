@@ -5,7 +5,8 @@
  * state is `Healthy`. The generation and the chart's digest name the settings that were judged. Without them, a reader would take the
  * verdict from before an upgrade for the verdict on it.
  */
-import type { Condition, ConditionType, Plan } from '../model/actions.ts'
+import type { Condition, Plan } from '../model/actions.ts'
+import type { ConditionType } from '../model/condition-table.ts'
 import type { KubeSet } from '../model/kube.ts'
 import { metadataKeys } from '../model/membership-map.ts'
 import type { ObservedState } from '../model/observed.ts'
@@ -17,18 +18,19 @@ interface Rule {
   readonly state: HealthState
   readonly type: ConditionType
   readonly status: Condition['status']
-  readonly reason?: RegExp
+  /** By default, every reason matches. */
+  readonly reasons?: readonly string[]
 }
 
 /** The first rule that matches a condition decides. */
-const rules: readonly Rule[] = [
+export const healthRules: readonly Rule[] = [
   { state: 'Suspended', type: 'Paused', status: 'True' },
   { state: 'Healthy', type: 'Hibernated', status: 'True' },
   { state: 'Degraded', type: 'SplitBrain', status: 'True' },
-  { state: 'Degraded', type: 'Available', status: 'False', reason: /^(WakeBlocked|DataLost|QuorumLost)$/ },
-  { state: 'Degraded', type: 'Degraded', status: 'True', reason: /^(PodFailing|PodMissing|PeerTlsMismatch)$/ },
-  { state: 'Degraded', type: 'Restoring', status: 'True', reason: /^RestoreFailed$/ },
-  { state: 'Degraded', type: 'VolumesSynced', status: 'False', reason: /^Blocked$/ },
+  { state: 'Degraded', type: 'Available', status: 'False', reasons: ['WakeBlocked', 'DataLost', 'QuorumLost'] },
+  { state: 'Degraded', type: 'Degraded', status: 'True', reasons: ['PodFailing', 'PodMissing', 'PeerTlsMismatch'] },
+  { state: 'Degraded', type: 'Restoring', status: 'True', reasons: ['RestoreFailed'] },
+  { state: 'Degraded', type: 'VolumesSynced', status: 'False', reasons: ['Blocked'] },
   { state: 'Degraded', type: 'AccessSynced', status: 'False' },
   { state: 'Degraded', type: 'CertificatesSynced', status: 'False' },
   { state: 'Progressing', type: 'Available', status: 'False' },
@@ -36,17 +38,17 @@ const rules: readonly Rule[] = [
   { state: 'Progressing', type: 'MembershipSynced', status: 'False' },
   { state: 'Progressing', type: 'Progressing', status: 'True' },
   { state: 'Progressing', type: 'VolumesSynced', status: 'False' },
-  { state: 'Progressing', type: 'AccessSynced', status: 'Unknown', reason: /^(NoLeader|Pending)$/ },
+  { state: 'Progressing', type: 'AccessSynced', status: 'Unknown', reasons: ['NoLeader', 'Pending'] },
   { state: 'Progressing', type: 'CertificatesSynced', status: 'Unknown' },
 ]
 
-function matches({ type, status, reason }: Rule, condition: Condition): boolean {
-  return condition.type === type && condition.status === status && reason?.test(condition.reason) !== false
+function matches({ type, status, reasons }: Rule, condition: Condition): boolean {
+  return condition.type === type && condition.status === status && reasons?.includes(condition.reason) !== false
 }
 
 /** Returns the state of a release in which only this condition is unusual. */
 export function judgeCondition(condition: Condition): HealthState {
-  return rules.find((rule) => matches(rule, condition))?.state ?? 'Healthy'
+  return healthRules.find((rule) => matches(rule, condition))?.state ?? 'Healthy'
 }
 
 /** Returns the condition `Settled`, whose reason is the state. `conditions` are all the others. */
@@ -59,7 +61,7 @@ function judge(
   { set, policy }: ObservedState,
   { pods, conditions }: Pick<Plan, 'pods' | 'conditions'>,
 ): [state: HealthState, message: string] {
-  for (const rule of rules) {
+  for (const rule of healthRules) {
     const found = conditions.find((each) => matches(rule, each))
     if (found !== undefined) return [rule.state, rule.state === 'Healthy' ? '' : describeCondition(found)]
   }

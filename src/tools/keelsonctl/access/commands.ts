@@ -2,6 +2,7 @@
 
 import { formatName } from '../../../base/format-key.ts'
 import { type Change, describeChange } from '../../../operations/access/change.ts'
+import { describeFields } from '../../../operations/access/field-table.ts'
 import type { AccessPlan } from '../../../operations/access/plan.ts'
 import { needsPasswordOf } from '../../../operations/access/state.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
@@ -51,7 +52,11 @@ const apply = command({
   name: 'apply',
   usage: 'access apply [options] <file>',
   summary: 'Makes the users, roles and quotas as a file declares them',
-  description: `Writes only what differs, changes only what is declared, and never disables authentication. ${format}`,
+  description: `Writes only what differs, changes only what is declared, and never disables authentication. ${format}
+
+${describeFields()}
+
+A user, role or quota that is null, or has nothing after its colon, is not declared. To declare a user or role without fields, write {}.`,
   takesFile: true,
   flags,
   async run({ session, flags, args }) {

@@ -1,28 +1,30 @@
 /** Turns the controller's conditions into findings. */
-import type { Condition, ConditionType } from '../../../kubernetes/controller/model/actions.ts'
+import type { Condition } from '../../../kubernetes/controller/model/actions.ts'
+import type { ConditionType } from '../../../kubernetes/controller/model/condition-table.ts'
 import type { MembershipStatus } from '../../../kubernetes/controller/model/membership-map.ts'
 import { describeCondition, judgeCondition } from '../../../kubernetes/controller/report/health.ts'
 import { clusterFinding, type Finding } from '../../../operations/doctor/finding.ts'
 
 /** The status in which a condition must not stay, and its runbook. */
-const badStates: Readonly<Record<ConditionType, readonly [status: Condition['status'], runbook: string] | undefined>> =
-  {
-    Available: ['False', 'docs/runbooks.md#release-unavailable-or-degraded'],
-    Degraded: ['True', 'docs/runbooks.md#release-unavailable-or-degraded'],
-    Progressing: ['True', 'docs/runbooks.md#release-does-not-settle'],
-    Settled: ['False', 'docs/runbooks.md#release-does-not-settle'],
-    MembershipSynced: ['False', 'docs/runbooks.md#scaling-does-not-finish'],
-    ScaleHeld: ['True', 'docs/runbooks.md#scaling-does-not-finish'],
-    QuorumHealthy: ['False', 'docs/runbooks.md#quorum-at-risk'],
-    SplitBrain: ['True', 'docs/runbooks.md#split-brain'],
-    VolumesSynced: ['False', 'docs/runbooks.md#volume-does-not-grow'],
-    AccessSynced: ['False', 'docs/runbooks.md#declared-access-not-applied'],
-    CertificatesSynced: ['False', 'docs/runbooks.md#certificates-not-synced'],
-    Restoring: ['True', 'docs/runbooks.md#release-does-not-settle'],
-    Hibernated: undefined,
-    Paused: undefined,
-    Initialized: undefined,
-  }
+export const badStates: Readonly<
+  Record<ConditionType, readonly [status: Condition['status'], runbook: string] | undefined>
+> = {
+  Available: ['False', 'docs/runbooks.md#release-unavailable-or-degraded'],
+  Degraded: ['True', 'docs/runbooks.md#release-unavailable-or-degraded'],
+  Progressing: ['True', 'docs/runbooks.md#release-does-not-settle'],
+  Settled: ['False', 'docs/runbooks.md#release-does-not-settle'],
+  MembershipSynced: ['False', 'docs/runbooks.md#scaling-does-not-finish'],
+  ScaleHeld: ['True', 'docs/runbooks.md#scaling-does-not-finish'],
+  QuorumHealthy: ['False', 'docs/runbooks.md#quorum-at-risk'],
+  SplitBrain: ['True', 'docs/runbooks.md#split-brain'],
+  VolumesSynced: ['False', 'docs/runbooks.md#volume-does-not-grow'],
+  AccessSynced: ['False', 'docs/runbooks.md#declared-access-not-applied'],
+  CertificatesSynced: ['False', 'docs/runbooks.md#certificates-not-synced'],
+  Restoring: ['True', 'docs/runbooks.md#release-does-not-settle'],
+  Hibernated: undefined,
+  Paused: undefined,
+  Initialized: undefined,
+}
 
 /** A state that passes without an operator, such as a rollout, is only a note for this long. */
 const passingMsMax = 15 * 60_000

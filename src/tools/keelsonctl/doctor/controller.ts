@@ -27,7 +27,7 @@ async function readFindings({ namespace, statefulSet }: ReleaseName): Promise<Fi
   const status = parseStatus(items[0]?.data)
   if (status === undefined) return []
   const lease = await unlessMissing(
-    namespace.call(CoordinationV1Api, { verb: 'get', resource: `leases/${name}` }, (leases, namespace) =>
+    namespace.call(CoordinationV1Api, { verb: 'get', resource: 'leases', name }, (leases, namespace) =>
       leases.readNamespacedLease({ namespace, name }),
     ),
   )
@@ -37,7 +37,7 @@ async function readFindings({ namespace, statefulSet }: ReleaseName): Promise<Fi
     return judgeConditions(status.conditions, Date.now())
   // The status and the Lease stay when the controller is disabled.
   const deployment = await unlessMissing(
-    namespace.call(AppsV1Api, { verb: 'get', resource: `deployments/${name}` }, (apps, namespace) =>
+    namespace.call(AppsV1Api, { verb: 'get', resource: 'deployments', name }, (apps, namespace) =>
       apps.readNamespacedDeployment({ namespace, name }),
     ),
   )

@@ -13,16 +13,9 @@ import type { Streams } from '../shared/session.ts'
 import { ApiRelay } from './api-relay.ts'
 import { findKubectl, Kubectl, listKubeconfigs } from './kubectl.ts'
 import { KubectlProxy } from './kubectl-proxy.ts'
+import { describeMissingPermission, type Permission } from './permissions.ts'
 import { openRoute } from './route.ts'
 import { Workspace } from './workspace.ts'
-
-/** An RBAC rule, in the words of `kubectl auth can-i`. */
-export interface Permission {
-  readonly verb: string
-  readonly resource: string
-  /** An alternative for a user who cannot get the permission. */
-  readonly otherwise?: string
-}
 
 const callTimeoutMs = 30_000
 /** As in client-go. */
@@ -111,15 +104,14 @@ export class KubeNamespace implements AsyncDisposable {
   }
 
   /** Names the missing permission if the API server denied a call. */
-  explain(cause: unknown, { verb, resource, otherwise }: Permission): Failure {
+  explain(cause: unknown, needs: Permission): Failure {
     const fail = (message: string): Failure => new Failure(ExitCode.Error, message, { cause })
     if (!(cause instanceof ApiError)) {
       return fail(`cannot query the API server at ${this.serverUrl}: ${errorMessage(cause)}`)
     }
     const response = `the API server returned an error: ${cause.detail}`
     if (cause.code !== 403) return fail(response)
-    const remedy = `You need the permission to ${verb} ${resource} in namespace ${this.name}`
-    return fail(`${response}\n${remedy}${otherwise === undefined ? '' : `, or ${otherwise}`}.`)
+    return fail(`${response}\n${describeMissingPermission(needs, this.name)}`)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

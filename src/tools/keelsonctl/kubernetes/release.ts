@@ -87,13 +87,13 @@ export async function findPods(
   { release, pod: name }: Omit<ReleaseSelection, 'endpoints'>,
 ): Promise<MemberPod[]> {
   if (name === '') {
-    const needs = { verb: 'list', resource: 'pods', otherwise: 'pass --pod' }
+    const needs = { verb: 'list', resource: 'pods', otherwise: 'pass --pod' } as const
     const { items } = await namespace.call(CoreV1Api, needs, (core, namespace) =>
       core.listNamespacedPod({ namespace, labelSelector: memberSelector }),
     )
     return selectCluster(items.flatMap(toMemberPods), namespace.name, release)
   }
-  const found = await namespace.call(CoreV1Api, { verb: 'get', resource: `pods/${name}` }, (core, namespace) =>
+  const found = await namespace.call(CoreV1Api, { verb: 'get', resource: 'pods', name }, (core, namespace) =>
     core.readNamespacedPod({ namespace, name }),
   )
   const pods = toMemberPods(found)
@@ -124,7 +124,7 @@ export async function readSecret(
   otherwise: string,
 ): Promise<Map<string, Buffer> | undefined> {
   const secret = await unlessMissing(
-    namespace.call(CoreV1Api, { verb: 'get', resource: `secrets/${name}`, otherwise }, (core, namespace) =>
+    namespace.call(CoreV1Api, { verb: 'get', resource: 'secrets', name, otherwise }, (core, namespace) =>
       core.readNamespacedSecret({ namespace, name }),
     ),
   )

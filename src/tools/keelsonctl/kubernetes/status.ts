@@ -1,5 +1,6 @@
 import type { V1Lease } from '@kubernetes/client-node'
 import { ApiError } from '../../../kubernetes/api/api-error.ts'
+import { controllerConditions } from '../../../kubernetes/controller/model/condition-table.ts'
 import type { MembershipStatus } from '../../../kubernetes/controller/model/membership-map.ts'
 import { badArguments, ExitCode, Failure } from '../../../platform/command-line/failure.ts'
 import { describeFlags } from '../../../platform/command-line/flags.ts'
@@ -23,6 +24,7 @@ interface StatefulSetReport extends MembershipStatus {
 }
 
 const { pod: _pod, ...selectionFlags } = kubernetesFlags
+const conditionLines = Object.entries(controllerConditions).map(([type, meaning]) => `  ${type.padEnd(20)}${meaning}`)
 
 export const k8sStatus = command({
   name: 'status',
@@ -33,7 +35,11 @@ conditions. Like kubectl, it contacts only the API server. It needs permission t
 in order to report whether a controller is running. It also shows the last successful snapshot, the archive's lag and their
 errors, if you may read the release's workloads and forward a port. Of the global options, these apply:
 
-${describeFlags(selectionFlags).trimEnd()}`,
+${describeFlags(selectionFlags).trimEnd()}
+
+A condition that is True has this meaning:
+
+${conditionLines.join('\n')}`,
   async run({ session, args }) {
     session.rejectFormats('fields', 'protobuf')
     if (args.length > 1) throw badArguments('k8s status takes one StatefulSet at most')

@@ -36,7 +36,7 @@ export function selectLeftoverClaims(claims: readonly V1PersistentVolumeClaim[],
 
 async function listClaims({ session, namespace }: Site): Promise<V1PersistentVolumeClaim[]> {
   try {
-    const needs = { verb: 'list', resource: 'persistentvolumeclaims' }
+    const needs = { verb: 'list', resource: 'persistentvolumeclaims' } as const
     const { items } = await namespace.call(CoreV1Api, needs, (core, namespace) =>
       core.listNamespacedPersistentVolumeClaim({ namespace }),
     )

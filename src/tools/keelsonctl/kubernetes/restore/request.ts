@@ -38,7 +38,7 @@ export async function readControllerState({ namespace, statefulSet }: Site): Pro
   const name = statefulSet + membershipSuffix
   const { data = {}, metadata } = await namespace.call(
     CoreV1Api,
-    { verb: 'get', resource: `configmaps/${name}` },
+    { verb: 'get', resource: 'configmaps', name },
     (core, namespace) => core.readNamespacedConfigMap({ namespace, name }),
   )
   const map = { data, version: metadata?.resourceVersion ?? '' }
@@ -64,7 +64,7 @@ export async function writeRequest(
     const state = await readControllerState(site)
     if (!isExpected(state)) return false
     try {
-      await site.namespace.call(CoreV1Api, { verb: 'patch', resource: `configmaps/${name}` }, (core, namespace) =>
+      await site.namespace.call(CoreV1Api, { verb: 'patch', resource: 'configmaps', name }, (core, namespace) =>
         core.patchNamespacedConfigMap({
           namespace,
           name,

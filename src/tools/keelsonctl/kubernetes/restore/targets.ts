@@ -27,7 +27,7 @@ export interface BackupTarget extends ShapeOf<typeof publishedTarget> {
 export function readBackupCronJob({ namespace, statefulSet }: ReleaseName): Promise<V1CronJob | undefined> {
   const name = `${statefulSet}-backup`
   return unlessMissing(
-    namespace.call(BatchV1Api, { verb: 'get', resource: `cronjobs/${name}` }, (batch, namespace) =>
+    namespace.call(BatchV1Api, { verb: 'get', resource: 'cronjobs', name }, (batch, namespace) =>
       batch.readNamespacedCronJob({ namespace, name }),
     ),
   )
@@ -36,7 +36,7 @@ export function readBackupCronJob({ namespace, statefulSet }: ReleaseName): Prom
 export function readArchiverDeployment({ namespace, statefulSet }: ReleaseName): Promise<V1Deployment | undefined> {
   const name = `${statefulSet}-archive`
   return unlessMissing(
-    namespace.call(AppsV1Api, { verb: 'get', resource: `deployments/${name}` }, (apps, namespace) =>
+    namespace.call(AppsV1Api, { verb: 'get', resource: 'deployments', name }, (apps, namespace) =>
       apps.readNamespacedDeployment({ namespace, name }),
     ),
   )
