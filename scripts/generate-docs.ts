@@ -13,12 +13,16 @@ import { errorsPage } from './errors-page.ts'
 import { withExitCodes } from './exit-codes-table.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
 import { ignoredPage } from './ignored-page.ts'
+import { inputLimitsPage } from './input-limits-page.ts'
+import { kubernetesPage } from './kubernetes-page.ts'
 import { programsPage } from './programs-page.ts'
 
 const reference = new URL('../docs/reference/', import.meta.url)
 
 writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(await loadCommands(program)))
+writeFileSync(new URL('kubernetes.md', reference), kubernetesPage())
+writeFileSync(new URL('input-limits.md', reference), inputLimitsPage())
 writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('ignored.md', reference), ignoredPage())
 writeFileSync(new URL('bitnami-values.md', reference), bitnamiValuesPage())

@@ -11,6 +11,8 @@ import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
 import { withExitCodes } from '../scripts/exit-codes-table.ts'
 import { ignoredPage } from '../scripts/ignored-page.ts'
+import { inputLimitsPage } from '../scripts/input-limits-page.ts'
+import { kubernetesPage } from '../scripts/kubernetes-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { startupExitCodes } from '../src/rules/exit-codes.ts'
 import { conditionTable } from '../src/server/member/condition/permits.ts'
@@ -252,6 +254,14 @@ test('docs/reference/ignored.md is up to date (npm run generate -- docs)', () =>
 
 test('docs/reference/bitnami-values.md is up to date (npm run generate -- docs)', () => {
   assert.equal(read('docs/reference/bitnami-values.md'), bitnamiValuesPage())
+})
+
+test('docs/reference/kubernetes.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/kubernetes.md'), kubernetesPage())
+})
+
+test('docs/reference/input-limits.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/input-limits.md'), inputLimitsPage())
 })
 
 test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => {

@@ -17,7 +17,7 @@ import { invalidConfigError } from './config-error.ts'
 const loadYaml = (): typeof yaml => createRequire(import.meta.url)('yaml')
 
 /** The fields and list items of a file. A member has about 200 settings. */
-const itemsMax = 10_000
+export const configItemsMax = 10_000
 const sizeAdvice = "Check that it is the member's configuration, and remove other data from it."
 
 export interface ParsedYaml {
@@ -46,7 +46,7 @@ export function parseConfigYaml(path: string, content: string): ParsedYaml {
 function parse(path: string, text: string): ParsedYaml {
   const { isNode, Lexer, LineCounter, parseAllDocuments } = loadYaml()
   rejectZeroBytes(text)
-  checkYamlSize(text, new Lexer().lex(text), itemsMax, sizeAdvice)
+  checkYamlSize(text, new Lexer().lex(text), configItemsMax, sizeAdvice)
   const lineCounter = new LineCounter()
   const [first, ...others] = parseAllDocuments(text, {
     schema: 'failsafe',
@@ -98,7 +98,7 @@ function findRepeatedKeys(root: yaml.ParsedNode | null): Set<string> {
     if (node.anchor !== undefined && !isCopy) anchors.set(node.anchor, node)
     if (isScalar(node)) return
     items += node.items.length
-    if (items > itemsMax) throw tooManyValues(node.range[0], itemsMax, sizeAdvice)
+    if (items > configItemsMax) throw tooManyValues(node.range[0], configItemsMax, sizeAdvice)
     const keys = new Set<unknown>()
     for (const item of node.items) {
       for (const child of isPair(item) ? [item.key, item.value] : [item]) walk(child, depth + 1, isCopy)
