@@ -245,7 +245,8 @@ export const rows: readonly Row[] = [
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
   { paths: guides('kubernetes-backup.md'), kubernetes: ['backup/guides'] },
   { paths: guides('access.md', 'kubernetes-production.md'), kubernetes: ['security/access-guide'] },
-  { paths: guides('kubernetes-production.md'), kubernetes: ['security/cert-manager'] },
+  { paths: guides('access.md'), kubernetes: ['packaging/guide'] },
+  { paths: guides('kubernetes-production.md', 'kubernetes-certificates.md'), kubernetes: ['security/cert-manager'] },
   {
     paths: guides('kubernetes.md'),
     kubernetes: ['packaging/argo-cd', 'packaging/chart-gitops', 'packaging/chart-installs', 'security/cert-manager'],
@@ -256,7 +257,7 @@ export const rows: readonly Row[] = [
     kubernetes: ['api/kubeadm', 'replica/chart-replica'],
   },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
-  { paths: guides('security.md'), tests: ['test/e2e/security/security-table'] },
+  { paths: ['docs/reference/access-by-endpoint.md'], tests: ['test/e2e/security/security-table'] },
   { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/sections.test.ts'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
   { paths: ['docs/reference/errors.md'], tests: ['test/e2e/cli/keelsonctl.test.ts'] },

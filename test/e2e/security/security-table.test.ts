@@ -1,5 +1,5 @@
 /**
- * Verifies the access tables for the client port in `docs/guides/security.md#access-by-endpoint`. Each row is tested against a server
+ * Verifies the access tables for the client port in `docs/reference/access-by-endpoint.md`. Each row is tested against a server
  * without credentials, as a user without permissions, and with an expired token. The tables are also tested at a
  * follower that has not yet received a change of users.
  */
@@ -28,7 +28,7 @@ import { KeelsonProcess } from '../../support/keelson-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { annLogin, enableTestAuth, fetchAuthToken, rootLogin } from './auth-setup.ts'
 
-const page = readFileSync(new URL('../../../docs/guides/security.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../docs/reference/access-by-endpoint.md', import.meta.url), 'utf8')
 
 /** Returns the backquoted items in each row of a table, keyed by the first cell. */
 function tableBelow(heading: string): ReadonlyMap<string, readonly string[]> {

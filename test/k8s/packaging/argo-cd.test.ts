@@ -74,7 +74,7 @@ const countEvents = async (reason: string) => (await release.plane.events()).fil
 test("Argo CD syncs the guide's Application", { skip }, async () => {
   argo = resources.use(new ArgoCd(release.plane, home))
   await argo.start()
-  await runGuide('Add the health check')
+  await runGuide('Add the health check to Argo CD')
   await argo.commit(values)
   await createApplication()
   await assertHealthyWith(3)
@@ -127,7 +127,7 @@ test('a switch to external and a replaced StatefulSet remove no member', { skip 
     await assertHealthyWith(3)
   })
   assert.deepEqual(await memberIds(), before)
-  assert.equal(await runGuide('Move from `external` to `chart`'), '3')
+  assert.equal(await runGuide('Keep the count out of Git'), '3')
   await argo.commit(values)
   await assertHealthyWith(3)
 })

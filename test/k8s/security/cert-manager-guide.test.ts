@@ -19,7 +19,7 @@ import { waitForControllerCondition } from '../controller-status.ts'
 
 const release = new ChartRelease(skip)
 const home = testDirectory({ after })
-const sections = guideSections('kubernetes-production.md')
+const sections = guideSections('kubernetes-production.md', 'kubernetes-certificates.md')
 const sides = ['peer', 'client'] as const
 const limitMs = 300_000
 const host = 'keelson.default.svc'

@@ -117,7 +117,7 @@ test("the guide's move to the controller's CA never opens the peer port to the i
     const ca = shop.ca + (await manager.read('keelson-peer-tls')).ca
     await assert.rejects(request(2380, '/members', { ...shop, ca }), /socket hang up|ECONNRESET|alert/)
   }
-  const steps = guideSections('kubernetes-production.md').get('cert-manager') ?? []
+  const steps = guideSections('kubernetes-certificates.md').get('Issuers that refuse a reused key') ?? []
   const commands = steps.flatMap((step) => ('command' in step ? step.command : []))
   assert.equal(commands.length, 3)
   const [toAuto = '', deleteSecret = '', endCheck = ''] = commands

@@ -9,13 +9,13 @@ const sectionOrder: readonly (readonly [page: string, heading: string])[] = [
   ['kubernetes.md', 'Install'],
   ['kubernetes.md', 'Connect a client'],
   ['kubernetes.md', 'Scale'],
-  ['kubernetes-production.md', 'Replace a compromised CA'],
-  ['kubernetes-production.md', 'Switching TLS on or off'],
-  ['kubernetes-production.md', 'Authentication'],
+  ['kubernetes-certificates.md', 'Replace a CA'],
+  ['kubernetes-certificates.md', 'Turn TLS on or off'],
+  ['access.md', 'Turn authentication on'],
   // The backup runs with TLS and a login.
   ['kubernetes-backup.md', 'Back up to a volume'],
   // The monitors scrape a release with TLS.
-  ['kubernetes-production.md', 'Monitoring'],
+  ['monitoring.md', 'On Kubernetes'],
   // A load balancer needs TLS and authentication.
   ['kubernetes-production.md', 'Network access'],
 ]
