@@ -25,6 +25,7 @@ export const permissionTypes = {
 
 const accesses: readonly Access[] = ['read', 'write', 'readwrite']
 
+/** Manages users, roles and permissions, and turns authentication on or off. */
 export class Auth {
   readonly #transport: Transport
 

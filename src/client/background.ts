@@ -89,8 +89,8 @@ export async function outlastOutage<T>(signal: AbortSignal | undefined, call: ()
 
 export interface BackgroundOptions {
   /**
-   * Called with each error in the background, after which the client tries again. By default, errors other than an
-   * outage are reported as process warnings.
+   * Called with each error in the background, after which the client tries again. That includes the start of an outage,
+   * and exceptions from the other handlers. By default, errors other than an outage are reported as process warnings.
    */
   readonly onError?: ((error: Error) => void) | undefined
   /** Aborting this signal has the same effect as calling `close()`. */

@@ -14,7 +14,8 @@ import { toWatchEvents } from './watch.ts'
 export interface CacheOptions extends BackgroundOptions, OutageOptions {
   /**
    * Called for each value that changes after the initial load, once all changes of its revision are applied. If it returns
-   * a promise, the next call waits for that promise, while the cache itself stays current.
+   * a promise, the next call waits for that promise, while the cache itself stays current. Once 1,000 changes are waiting,
+   * further changes to one key are merged into one call.
    */
   readonly onChange?: ((change: CacheChange) => unknown) | undefined
 }
@@ -26,8 +27,9 @@ export const cacheRules: OptionRules<CacheOptions> = {
 
 /**
  * Always holds the keys as they were at one revision, which may lag behind the cluster. During an outage it keeps its
- * last contents. Keys include the prefix, and keys and values are decoded as UTF-8. Reading a closed cache throws,
- * because its contents would never change again.
+ * last contents. If the revisions that it has missed are compacted, or the cluster was restored, it reloads the prefix and
+ * calls `onChange` for the differences. Keys include the prefix, and keys and values are decoded as UTF-8. Reading a closed
+ * cache throws, because its contents would never change again.
  */
 export class Cache implements Iterable<[string, string]>, AsyncDisposable {
   readonly #client: Namespace
@@ -48,7 +50,7 @@ export class Cache implements Iterable<[string, string]>, AsyncDisposable {
     this.#changes = options.onChange && new ChangeQueue(options.onChange, this.#report, scope.signal)
   }
 
-  /** Resolves once the keys are loaded. */
+  /** @internal Resolves once the keys are loaded. */
   static async open(client: Namespace, prefix: string, options: CacheOptions, clientClosed: AbortSignal) {
     const cache = new Cache(client, prefix, options, new AbortScope(clientClosed, options.signal))
     try {

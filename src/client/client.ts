@@ -33,6 +33,7 @@ function methodRule(example: string): Rule {
 const unaryMethod = methodRule('KvService.methods.range')
 const streamingMethod = methodRule('KvService.methods.rangeStream')
 
+/** The connection to a cluster. It has every method of `Namespace`, for all keys. */
 export class Client extends Namespace implements AsyncDisposable {
   // `kv`, `leases`, `watch`, `session` and `election` are inherited. They are declared again here because the type
   // declaration of 0.9 has them on `Client` itself.
@@ -47,9 +48,11 @@ export class Client extends Namespace implements AsyncDisposable {
 
   /**
    * Does not connect until the first call.
-   * @param options client options, or a transport shared with other clients
    * @throws TypeError if an endpoint or an option is invalid
    */
+  constructor(options: ClientOptions)
+  // Keelson's own programs pass a transport that several clients share.
+  constructor(options: ClientOptions | Transport)
   constructor(options: ClientOptions | Transport) {
     const transport = options instanceof Transport ? options : new Transport(options, { explainsErrors: true })
     super(transport, KeyPrefix.none)
@@ -82,7 +85,11 @@ export class Client extends Namespace implements AsyncDisposable {
     return super.election(name)
   }
 
-  /** Calls any unary method with raw protobuf messages, using this client's timeouts, retries and credentials. */
+  /**
+   * Calls any unary method with raw protobuf messages, using this client's timeouts, retries and credentials, as in
+   * `client.call(KvService.methods.range, { key: 'raw' })`. A key in these messages is a string with one character per
+   * byte, as from `Buffer.from(key).toString('latin1')`.
+   */
   async call<M extends MethodDefinition>(
     method: M,
     request: RequestInitOf<M>,

@@ -33,6 +33,7 @@ const revisionList: Rule = {
   accepts: (value) => Array.isArray(value) && value.every(Number.isSafeInteger),
 }
 
+/** Lists and disconnects the clients of a Keelson cluster. Every call requires the root role. etcd does not have this API. */
 export class Clients {
   readonly #transport: Transport
 

@@ -16,6 +16,7 @@ export interface Members {
   readonly members: readonly Member[]
 }
 
+/** Lists and changes the members of the cluster. */
 export class Cluster {
   readonly #transport: Transport
 

@@ -23,8 +23,9 @@ import { checkOptions, must } from './arguments.ts'
 export interface TlsOptions {
   /** CA certificates in PEM, trusted instead of the system's CAs. */
   readonly ca?: Buffer | undefined
-  /** The client's certificate and private key in PEM. */
+  /** The client's certificate in PEM. */
   readonly cert?: Buffer | undefined
+  /** The certificate's private key in PEM. */
   readonly key?: Buffer | undefined
   /** Accepts any server certificate. For tests only. */
   readonly insecureSkipVerify?: boolean | undefined
@@ -33,7 +34,7 @@ export interface TlsOptions {
 /**
  * Reads TLS options from PEM files. The result follows the files, so each new connection uses renewed certificates and
  * CAs. A copy of its properties does not.
- * @throws Error that names the unusable file
+ * @throws an error that names the unusable file
  */
 export function readTlsFiles(files: {
   ca?: string | undefined

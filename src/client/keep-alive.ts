@@ -59,10 +59,12 @@ const deposedLeaderText = 'not a primary lessor'
 
 type RenewalStream = OpenStream<grpc.ClientDuplexStream<LeaseKeepAliveRequestInit, LeaseKeepAliveResponse>>
 
+/** Renews a lease at every third of its TTL, also across a failover. */
 export class KeepAlive implements AsyncDisposable {
   /**
    * Aborts when the lease no longer exists, or may have expired because no renewal got a response for a whole TTL. The
-   * abort reason is `LeaseNotFound` or the error that occurred. Closing the keep-alive does not abort it.
+   * abort reason is then `LeaseNotFound`. It also aborts after an error that a retry cannot fix, and when the client is closed.
+   * Closing the keep-alive does not abort it.
    */
   readonly lost: AbortSignal
   /** Resolves when renewal has stopped for any reason. Never rejects. */

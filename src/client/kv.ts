@@ -44,6 +44,7 @@ const pageRules: OptionRules<PageOptions & CallOptions> = {
   ...callRules,
 }
 
+/** The full KV API, with ranges, revisions and binary values. */
 export class Kv {
   readonly #transport: Transport
   readonly #prefix: KeyPrefix
@@ -54,8 +55,8 @@ export class Kv {
   }
 
   /**
-   * Writes one key. The write is not retried automatically, because after `Unavailable` it may or may not have been
-   * applied.
+   * Writes one key. The client retries the write only if it certainly had no effect, so after `Unavailable` or a timeout it
+   * may have been applied.
    */
   async put(key: Bytes, value: Bytes, options: PutOptions & CallOptions = {}): Promise<PutResult> {
     const request = this.#prefix.request(putRequest(key, value, checkOptions('put', options, putCallRules)))
@@ -99,13 +100,17 @@ export class Kv {
     }
   }
 
+  /** Deletes a key or a range. */
   async delete(key: Bytes, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
     const request = this.#prefix.request(deleteRequest(key, checkOptions('kv.delete', options, deleteCallRules)))
     const response = await this.#transport.call(KvService.methods.deleteRange, request, options)
     return deleteResult(this.#prefix.deleteResponse(response))
   }
 
-  /** Evaluates all of `compare`, then applies `success` or `failure` atomically, in one revision. */
+  /**
+   * Evaluates all of `compare`, then applies `success` or `failure` atomically, in one revision. By default, the server
+   * accepts up to 128 operations and 1.5 MiB.
+   */
   async txn(txn: Txn, options: CallOptions = {}): Promise<TxnResult> {
     checkOptions('kv.txn', options, callRules)
     const request = this.#prefix.txnRequest(txnRequest(txn))

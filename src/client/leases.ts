@@ -32,6 +32,7 @@ export interface LeaseTimes {
 
 const rememberedGrantsMax = 1024
 
+/** Grants, renews and revokes leases. When a lease expires, its keys are deleted. */
 export class Leases {
   /** The TTLs of the latest grants, so that a keep-alive knows its TTL before the first renewal. */
   readonly #grantedTtls = new Map<bigint, number>()
@@ -68,7 +69,7 @@ export class Leases {
     )
   }
 
-  /** For `Session`: repeats a revocation that an outage has prevented, until the cluster returns or the client is closed. */
+  /** @internal For `Session`: repeats a revocation that an outage has prevented, until the cluster returns or the client is closed. */
   revokeAfterOutage(id: bigint): void {
     revokeAfterOutage(this.#transport, wireId('lease', id))
   }

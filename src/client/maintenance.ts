@@ -22,6 +22,7 @@ export interface Alarms {
   readonly alarms: readonly AlarmMember[]
 }
 
+/** Most of these calls apply to a single member, which the option `endpoint` selects. */
 export class Maintenance {
   readonly #transport: Transport
 

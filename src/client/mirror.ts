@@ -47,7 +47,8 @@ const txnOpsMaxDefault = 128
 const txnBytesMax = 512 * 1024
 
 /**
- * Runs until the signal aborts, and waits for the destination's write rate quotas.
+ * Copies keys to another cluster, and then replays each revision there as one transaction. Runs until the signal aborts, and
+ * waits for the destination's write rate quotas.
  * @throws any error from either cluster, or `WatchCanceled` if the mirror falls too far behind
  */
 export async function mirror(source: Namespace, destination: Namespace, options: MirrorOptions = {}): Promise<void> {

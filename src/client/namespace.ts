@@ -32,6 +32,7 @@ export type ReadOptions = Pick<GetOptions, 'revision' | 'serializable'> & CallOp
 
 const readRules: OptionRules<ReadOptions> = { revision: must.integer, serializable: must.boolean, ...callRules }
 
+/** The calls that operate on keys, either on all keys or on those under a prefix. */
 export class Namespace {
   readonly kv: Kv
   readonly leases: Leases
@@ -80,7 +81,7 @@ export class Namespace {
   /**
    * Replaces a value atomically, keeps the key's lease, and returns the new value. If another write intervenes,
    * `updater` is called again, so it must have no side effects. `timeoutMs` applies to each request, and `signal` to
-   * the whole update.
+   * the whole update. After an error for which `isTransient` is true, the write may have been applied.
    */
   async update(key: Bytes, updater: Updater, options: CallOptions = {}): Promise<string> {
     checkArgument('the update function', updater, must.function)
@@ -90,7 +91,8 @@ export class Namespace {
   /**
    * Runs `work`, applies its writes atomically, and returns its result. If another write changes one of its keys first,
    * `work` is called again, so it must have no side effects. If `work` throws, nothing is written. `timeoutMs` applies to
-   * each request, and `signal` to the whole transaction.
+   * each request, and `signal` to the whole transaction. A transaction that writes can use as many keys as the server's
+   * `--max-txn-ops`, which is 128 by default.
    * After an error for which `isTransient` is true, an abort or the client's `close`, the writes may have been applied.
    */
   async transact<T>(work: TransactionWork<T>, options: CallOptions = {}): Promise<T> {
@@ -99,7 +101,8 @@ export class Namespace {
   }
 
   /**
-   * Waits for a lock, runs `work`, releases the lock, and returns the result of `work`. The lock is not reentrant.
+   * Waits for a lock, runs `work`, releases the lock, and returns the result of `work`. The lock is fair, is not
+   * reentrant, and excludes etcd's Go client too. Do not store other keys under `NAME/`, because waiters queue behind them.
    * @throws SessionExpired if the lock was lost before `work` finished
    */
   async lock<T>(name: string, work: ExclusiveWork<T>, options: LockOptions = {}): Promise<T> {
@@ -119,7 +122,10 @@ export class Namespace {
     return runElected(this, this.#transport, name, work, { ...options, value })
   }
 
-  /** Writes a key that is deleted when this process dies, and is written again after an outage. */
+  /**
+   * Writes a key that expires when this process dies or the client is closed, and is written again after an outage. A wrong
+   * endpoint or a missing permission fails this call, and not only the work in the background.
+   */
   async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     // Validate before a lease is granted, and copy because the caller may reuse its buffers.
     const keyCopy = Buffer.from(wireKey(key), 'latin1')
@@ -147,7 +153,10 @@ export class Namespace {
     return this.#transport.monitorOutages(checkOptions('monitorOutages', options, monitorRules))
   }
 
-  /** Returns a view that adds `prefix` to every key, lock name and election name, on the same connections. */
+  /**
+   * Returns a view that adds `prefix` to every key, lock name and election name, and removes it from results. The view
+   * shares the client's connections, and needs no closing.
+   */
   namespace(prefix: Bytes): Namespace {
     checkArgument('a namespace prefix', prefix, must.bytes)
     return new Namespace(this.#transport, this.#prefix.extend(wireKey(prefix)))

@@ -23,6 +23,7 @@ export interface ClientOptions {
    * commas.
    */
   readonly endpoints: readonly string[] | string
+  /** PEM buffers, or the result of `readTlsFiles`. If this is set, an endpoint without a scheme uses TLS. */
   readonly tls?: TlsOptions | undefined
   /**
    * Returns the address to dial for an endpoint's host and port, such as a forwarded port or a Unix socket. The server's
@@ -39,9 +40,10 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number | undefined
   /**
    * Idle time after which a connection with open streams is pinged. The connection is closed if it then delivers
-   * nothing for `keepAliveTimeoutMs`.
+   * nothing for `keepAliveTimeoutMs`. The default and the minimum are 10000.
    */
   readonly keepAliveMs?: number | undefined
+  /** Default 6000. */
   readonly keepAliveTimeoutMs?: number | undefined
   /** Also pings connections without open streams. */
   readonly keepAliveIdle?: boolean | undefined
@@ -54,7 +56,10 @@ export interface ClientOptions {
    * and a stream that is not read buffers up to one window. Default 4 MiB.
    */
   readonly receiveWindowBytes?: number | undefined
-  /** `trace` from `@opentelemetry/api`. Each call inside a span then gets a span of its own, which members continue. */
+  /**
+   * `trace` from `@opentelemetry/api`. Each call inside a span then gets a span of its own, which members continue. Without
+   * this option, OpenTelemetry's gRPC instrumentation does not see the client's unary calls.
+   */
   readonly trace?: TraceApi | undefined
 }
 
@@ -65,13 +70,13 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
   /** Maximum number of attempts. By default only the timeout limits them. */
   readonly triesMax?: number | undefined
-  /** Sends the call only to this endpoint. */
+  /** Sends the call only to this endpoint, without failover. */
   readonly endpoint?: string | undefined
   /** Overrides the client's token, for callers that act on behalf of other users. */
   readonly token?: string | undefined
   /** Sends these headers instead of the active span's, for callers that forward the calls of other programs. */
   readonly traceContext?: TraceContext | undefined
-  /** Bypasses the limit on in-flight calls. Used by proxies, whose callers must not wait for each other. */
+  /** @internal Bypasses the limit on in-flight calls. Used by proxies, whose callers must not wait for each other. */
   readonly atOnce?: boolean | undefined
   /** Fails immediately with `NoLeader` if the contacted member has no leader, instead of waiting for one. */
   readonly requireLeader?: boolean | undefined

@@ -17,7 +17,10 @@ import { DialError, RpcError } from './errors.ts'
 import { dataBytesMin } from './health.ts'
 
 export interface OutageOptions {
-  /** Called once when the cluster has been unavailable for about six seconds, which is longer than a failover. */
+  /**
+   * Called once when the cluster has been unavailable for about six seconds, which is longer than a failover. A cache or a
+   * registration that keeps failing for that long, as it does without a permission, counts as an outage too.
+   */
   readonly onOutage?: ((error: Error) => void) | undefined
   /** Called once at the end of each reported outage. If either handler returns a promise, the other waits for it. */
   readonly onRecovery?: (() => void) | undefined
@@ -120,11 +123,12 @@ export class OutageMonitor implements Disposable {
     if (onOutage ?? onRecovery ?? onError) detector.listen((outage) => this.#update(outage), this.#scope.signal)
   }
 
-  /** Records that the monitored work has failed. Unless `noteSuccess` follows in time, that counts as an outage. */
+  /** @internal Records that the monitored work has failed. Unless `noteSuccess` follows in time, that counts as an outage. */
   noteFailure(error: unknown): void {
     this.#failure = toError(error)
   }
 
+  /** @internal */
   noteSuccess(): void {
     this.#failure = undefined
     this.#failedTicks = 0

@@ -36,6 +36,10 @@ const limit: Rule = {
 const limitRules: OptionRules<QuotaLimits> = { bytes: limit, keys: limit, writeBytesPerSecond: limit }
 const listRules: OptionRules<QuotaListOptions> = { ...callRules, prefix: must.bytes, serializable: must.boolean }
 
+/**
+ * Limits the keys under a prefix. A write that a quota rejects has the reason `QuotaExceeded` or `QuotaRateExceeded`.
+ * etcd does not have this API.
+ */
 export class Quotas {
   readonly #transport: Transport
 

@@ -41,7 +41,7 @@ export class Registration implements AsyncDisposable {
     this.#scope = scope
   }
 
-  /** Resolves once the key is written. A wrong endpoint or a missing permission fails here, not in the background. */
+  /** @internal Resolves once the key is written. A wrong endpoint or a missing permission fails here, not in the background. */
   static async open(
     client: Namespace,
     key: Bytes,

@@ -20,7 +20,7 @@ import { type CallOptions, callRules } from './options.ts'
 export interface SessionOptions {
   /** How long the session's locks and leaderships outlive a dead owner. Default 60. */
   readonly ttlSeconds?: number | undefined
-  /** Uses an existing lease instead of granting a new one. */
+  /** Uses an existing lease instead of granting a new one. `close` then makes only one attempt to revoke that lease. */
   readonly leaseId?: bigint | undefined
 }
 
@@ -35,6 +35,7 @@ export const defaultTtlSeconds = 60
 /** The default TTL of `lock`, `elect` and `register`. */
 export const shortTtlSeconds = 10
 
+/** A lease that is renewed automatically. It can hold several locks and leaderships, which are released together with it. */
 export class Session<C extends Namespace = Client> implements AsyncDisposable {
   readonly client: C
   readonly leaseId: bigint
@@ -54,6 +55,7 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
     this.ended = ended.signal
   }
 
+  /** @internal */
   static async open<C extends Namespace>(client: C, options: SessionOptions & CallOptions = {}): Promise<Session<C>> {
     const { leaseId, ttlSeconds = defaultTtlSeconds, ...callOptions } = checkOptions('session', options, sessionRules)
     if (leaseId !== undefined) return new Session(client, wireId('lease', leaseId))
@@ -88,7 +90,7 @@ export class Session<C extends Namespace = Client> implements AsyncDisposable {
 
   /**
    * Revokes the lease, which releases everything the session holds. During an outage, a session that has granted its own lease
-   * leaves the revocation to the background, where it keeps no process alive.
+   * leaves the revocation to the background, where it keeps no process alive, and stops when the client is closed.
    */
   async close(): Promise<void> {
     await this.orphan()

@@ -83,7 +83,9 @@ type WatchStream = grpc.ClientDuplexStream<WatchRequestInit, WatchResponse>
 const filters = { puts: [FilterType.NOPUT], deletes: [FilterType.NODELETE] } as const
 
 /**
- * Starts with `ready`, or else with its loop. Can be iterated once with `for await`. Leaving the loop closes the watch.
+ * Starts with `ready`, or else with its loop. Can be iterated once with `for await`. Leaving the loop closes the watch, and a
+ * slow loop applies backpressure to the server. If the stream breaks, the watch resumes without losing or repeating an event.
+ * A watch without events asks for the current revision every five seconds, so that it can resume after a compaction.
  *
  * Throws `WatchCanceled` if the server cancels the watch, with `compactRevision` set if the start revision has been
  * compacted, and with the reason `FutureRevision` if the cluster has returned with a lower revision. Throws
@@ -180,7 +182,7 @@ export class Watch implements AsyncIterable<WatchBatch>, AsyncDisposable {
   }
 
   /**
-   * Yields the raw batches. A watch can be read only once: either with this method or with `for await`.
+   * @internal Yields the raw batches. A watch can be read only once: either with this method or with `for await`.
    * @param onRetry called with each error after which the watch opens a new stream
    */
   async *wire(onRetry?: (error: unknown) => void): AsyncGenerator<WireBatch> {

@@ -6,7 +6,7 @@ import { parseDuration } from '../platform/command-line/go-values.ts'
 export interface TestServerOptions {
   /** The size of the cluster, from 1 to 9. Default 1. */
   readonly members?: number | undefined
-  /** Further server flags, such as `--max-txn-ops=1000`. */
+  /** Further server flags, such as `--max-txn-ops=1000`, except those for names, addresses and storage. */
   readonly flags?: readonly string[] | undefined
   /** Writes the members' logs from this level to stderr. By default nothing is logged. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | undefined

@@ -16,7 +16,8 @@ import { TestMember } from './test-member.ts'
 /** The clock that decides when leases expire. It follows the real clock, and can skip ahead. */
 export interface LeaseTime {
   /**
-   * Skips ahead, and resolves once every lease that expired has been revoked.
+   * Skips ahead, and resolves once every lease that expired has been revoked. Keep-alives still run in real time, so skipping
+   * past the TTL expires even a lease that is kept alive. A change of leader can restart every TTL.
    * @param duration a string such as `'10s'` or `'1h30m'`, or a number of milliseconds
    */
   advance(duration: string | number): Promise<void>
@@ -25,6 +26,13 @@ export interface LeaseTime {
 const pollMs = 2
 const waitTimeoutMs = 30_000
 
+/**
+ * Runs real members inside the calling process, in memory and on free loopback ports. It ignores `ETCD_*` variables, has no
+ * TLS, and reports no process metrics. It uses the process's timers, so it hangs if fake timers replace `setTimeout` or
+ * `setImmediate`. Jest loads it outside the sandbox, so `jest.mock` does not affect its dependencies.
+ *
+ * The faults leave blocked connections open and silent, as in a real outage, so an election takes one to two seconds.
+ */
 export class TestServer implements AsyncDisposable {
   readonly clock: LeaseTime = { advance: (duration) => this.#advance(duration) }
   readonly #options: CheckedOptions
@@ -63,7 +71,10 @@ export class TestServer implements AsyncDisposable {
     return this.#members.map(({ clientUrl }) => clientUrl)
   }
 
-  /** Creates a client, by default for all members. `stop` closes it. */
+  /**
+   * Creates a client, by default for all members. `stop` closes it. Its errors pass `instanceof` with the classes of both
+   * `keelson-client` and `keelson/client`.
+   */
   client(options: Partial<ClientOptions> = {}): Client {
     this.#requireRunning()
     const client = new Client({ endpoints: this.endpoints, ...options })
@@ -150,7 +161,8 @@ export class TestServer implements AsyncDisposable {
 
   /**
    * Heals the cluster, disables authentication, and deletes all keys, leases, users, roles, quotas, alarms and
-   * client blocks. The revision keeps growing.
+   * client blocks. Open clients and watches stay valid. The revision keeps growing and old revisions stay readable, so start
+   * a new server if a test needs revision 1.
    */
   async reset(): Promise<void> {
     this.heal()
