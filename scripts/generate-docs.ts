@@ -8,6 +8,7 @@ import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
 import { bitnamiValuesPage } from './bitnami-values-page.ts'
 import { bitnamiVariablesPage } from './bitnami-variables-page.ts'
 import { dataDirectoryPage } from './data-directory-page.ts'
+import { clientApiPage } from './client-api-page.ts'
 import { withDoctorTable } from './doctor-table.ts'
 import { errorsPage } from './errors-page.ts'
 import { withExitCodes } from './exit-codes-table.ts'
@@ -19,6 +20,7 @@ import { programsPage } from './programs-page.ts'
 
 const reference = new URL('../docs/reference/', import.meta.url)
 
+writeFileSync(new URL('client-api.md', reference), clientApiPage())
 writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(await loadCommands(program)))
 writeFileSync(new URL('kubernetes.md', reference), kubernetesPage())

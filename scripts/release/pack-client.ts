@@ -74,10 +74,19 @@ function writeTypes(staged: string): void {
   write(join(staged, 'index.d.mts'), "export * from './index.js'\n")
 }
 
-/** The README is the client guide. Links to other pages become plain text, because the package lacks those pages. */
-function writeReadme(staged: string): void {
-  const guide = readFileSync(join(root, 'docs/guides/client.md'), 'utf8')
-  write(join(staged, 'README.md'), guide.replaceAll(/\[([^[\]]+)\]\((?!#|\w+:)[\w./#-]+\)/g, '$1'))
+/** The pages of the manual that the package includes, by their names there. */
+const pages = { 'README.md': 'guides/client.md', 'API.md': 'reference/client-api.md' }
+
+/** Links to other files become plain text, because the package lacks those files. */
+function writePages(staged: string): void {
+  const relink = (_: string, text: string, path: string, anchor = ''): string => {
+    const [name] = Object.entries(pages).find(([, source]) => path === `../${source}`) ?? []
+    return name === undefined ? text : `[${text}](${name}${anchor})`
+  }
+  for (const [name, source] of Object.entries(pages)) {
+    const page = readFileSync(join(root, 'docs', source), 'utf8')
+    write(join(staged, name), page.replaceAll(/\[([^[\]]+)\]\(([\w./-]+)(#[\w-]+)?\)/g, relink))
+  }
 }
 
 const [destination, ...surplus] = process.argv.slice(2)
@@ -89,7 +98,7 @@ const staged = mkdtempSync(join(tmpdir(), 'keelson-client-'))
 try {
   await writeCode(staged)
   writeTypes(staged)
-  writeReadme(staged)
+  writePages(staged)
   for (const name of ['LICENSE', 'NOTICE']) cpSync(join(root, name), join(staged, name))
   write(join(staged, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`)
   mkdirSync(destination, { recursive: true })

@@ -134,6 +134,7 @@ export const rows: readonly Row[] = [
     tests: ['src/operations/', 'src/tools/', 'test/conformance/typescript-client'],
   },
   { paths: ['src/testing/'], tests: ['test/e2e/client/test-server'] },
+  { paths: ['examples/recipes/'], tests: ['test/e2e/client/client-guide'] },
   { paths: ['examples/work-queue/'], tests: ['test/e2e/client/work-queue'] },
 
   // keelsonctl

@@ -1,5 +1,5 @@
-/** The code blocks of the client guide, which tests run as programs. `test-server.test.ts` runs its TypeScript blocks. */
-import { readFileSync } from 'node:fs'
+/** The code blocks of the client guide and its recipes, which tests run as programs. `test-server.test.ts` runs the TypeScript block. */
+import { readdirSync, readFileSync } from 'node:fs'
 
 export interface Snippet {
   readonly heading: string
@@ -11,13 +11,24 @@ export interface Snippet {
 /** Returns every JavaScript block, with the guide's endpoint replaced by `endpoint`. */
 export function readSnippets(endpoint: string): Snippet[] {
   const page = readFileSync(new URL('../../docs/guides/client.md', import.meta.url), 'utf8')
-  return page.split(/^#+ /m).flatMap((section) =>
-    [...section.matchAll(/^```js\n([\s\S]*?)^```/gm)].map(([, code = '']) => ({
-      heading: section.slice(0, section.indexOf('\n')),
-      code: code.replaceAll('127.0.0.1:2379', endpoint),
-      output: [...code.matchAll(/\/\/ => (.*)/g)].map(([, line]) => `${line}\n`).join(''),
-    })),
-  )
+  return page
+    .split(/^#+ /m)
+    .flatMap((section) =>
+      [...section.matchAll(/^```js\n([\s\S]*?)^```/gm)].map(([, code = '']) =>
+        toSnippet(section.slice(0, section.indexOf('\n')), code, endpoint),
+      ),
+    )
+}
+
+/** Like `readSnippets`, for the files in `examples/recipes`. */
+export function readRecipes(endpoint: string): Snippet[] {
+  const directory = new URL('../../examples/recipes/', import.meta.url)
+  return readdirSync(directory).map((name) => toSnippet(name, readFileSync(new URL(name, directory), 'utf8'), endpoint))
+}
+
+function toSnippet(heading: string, code: string, endpoint: string): Snippet {
+  const output = [...code.matchAll(/\/\/ => (.*)/g)].map(([, line]) => `${line}\n`).join('')
+  return { heading, code: code.replaceAll('127.0.0.1:2379', endpoint), output }
 }
 
 /** Returns the guide's first example, which is a complete program. */

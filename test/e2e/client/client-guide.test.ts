@@ -1,4 +1,4 @@
-/** Runs every code block of the client guide against a real member, and compares the output with the block's comments. */
+/** Runs every code block of the client guide, and every recipe, against a real member, and compares the output with the block's comments. */
 
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { transform } from 'esbuild'
 import { TestCa, writePair } from '../../support/certificates.ts'
-import { readSnippets, type Snippet } from '../../support/client-guide.ts'
+import { readRecipes, readSnippets, type Snippet } from '../../support/client-guide.ts'
 import { compiledUrl } from '../../support/compiled.ts'
 import { freePorts } from '../../support/free-port.ts'
 import { KeelsonProcess } from '../../support/keelson-process.ts'
@@ -26,11 +26,11 @@ async function createModule({ code }: Snippet, endpoint: string): Promise<string
     ${code.includes('new Client(') ? '' : client}
     ${code.replaceAll("'keelson-client'", library)}`
   // The default timeouts are too short for a loaded machine.
-  const patient = source.replaceAll(/\{ endpoints:/g, '{ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, endpoints:')
+  const patient = source.replaceAll(/\{\s+endpoints:/g, '{ dialTimeoutMs: 60_000, requestTimeoutMs: 60_000, endpoints:')
   return (await transform(patient, { format: 'esm', target: 'node26' })).code
 }
 
-test('every code block of the client guide prints what its comments say', async (t) => {
+test('every code block of the client guide, and every recipe, prints what its comments say', async (t) => {
   const directory = testDirectory(t)
   const ca = new TestCa('guide')
   const caFile = join(directory, 'ca.pem')
@@ -42,14 +42,14 @@ test('every code block of the client guide prints what its comments say', async 
     args: [`--listen-client-urls=http://${plain},https://${secure}`, `--cert-file=${cert}`, `--key-file=${key}`],
   })
 
-  const snippets = readSnippets(plain).map((snippet) => ({
+  const snippets = [...readRecipes(plain), ...readSnippets(plain)].map((snippet) => ({
     ...snippet,
     code: snippet.code.replace(`https://${plain}`, `https://${secure}`).replace("'ca.pem'", JSON.stringify(caFile)),
   }))
   assert.ok(snippets.length > 10)
-  // Enabling authentication would lock out the other blocks, so that block runs last.
-  const enablesAuth = ({ code }: Snippet): number => Number(code.includes('auth.enable()'))
-  for (const [index, snippet] of snippets.toSorted((a, b) => enablesAuth(a) - enablesAuth(b)).entries()) {
+  // Enabling authentication would lock out the other blocks, so the blocks that log in run last. The recipe creates their user.
+  const logsIn = ({ code }: Snippet): number => Number(code.includes('credentials:'))
+  for (const [index, snippet] of snippets.toSorted((a, b) => logsIn(a) - logsIn(b)).entries()) {
     await t.test(snippet.heading, async () => {
       const file = join(directory, `snippet-${index}.mjs`)
       await writeFile(file, await createModule(snippet, plain))

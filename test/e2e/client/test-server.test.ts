@@ -67,6 +67,6 @@ test('the examples of the guide run', async () => {
   const examples = [...guide.matchAll(/```ts\n(.*?)```/gs)].map(([, code = '']) =>
     code.replace('keelson/testing', entry),
   )
-  assert.equal(examples.length, 2)
+  assert.equal(examples.length, 1)
   for (const code of examples) await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code])
 })

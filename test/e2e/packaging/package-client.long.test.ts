@@ -45,6 +45,15 @@ test('the client package installs into an empty project', async (t) => {
     assert.equal(manifest.scripts, undefined)
   })
 
+  await t.test('its guide and its reference link to each other, and to no other file', async () => {
+    const listLinked = async (name: string): Promise<Set<string>> => {
+      const page = await readFile(join(project, 'node_modules/keelson-client', name), 'utf8')
+      return new Set(page.match(/(?<=\]\()[\w./-]+(?=[#)])/g))
+    }
+    assert.deepEqual(await listLinked('README.md'), new Set(['API.md']))
+    assert.deepEqual(await listLinked('API.md'), new Set(['README.md']))
+  })
+
   await t.test('import and require return the same exports as keelson/client', async () => {
     await writeFile(join(project, 'both.cjs'), bothLoaders)
     assert.equal(await run(project, 'node', 'both.cjs'), `${Object.keys(source).join()}\n`)
