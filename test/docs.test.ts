@@ -4,8 +4,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
+import { parse } from 'yaml'
 import { bitnamiValuesPage } from '../scripts/bitnami-values-page.ts'
 import { bitnamiVariablesPage } from '../scripts/bitnami-variables-page.ts'
+import { clientApiPage } from '../scripts/client-api-page.ts'
 import { dataDirectoryPage } from '../scripts/data-directory-page.ts'
 import { withDoctorTable } from '../scripts/doctor-table.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
@@ -235,6 +237,30 @@ test('docs/reference/data-directory.md is up to date (npm run generate -- docs)'
 
 test('docs/reference/bitnami-variables.md is up to date (npm run generate -- docs)', () => {
   assert.equal(read('docs/reference/bitnami-variables.md'), bitnamiVariablesPage())
+})
+
+test('every guarantee has a row in the table of the tests that check it', () => {
+  const [page = ''] = read('docs/guarantees.md').split('\n## Exceptions\n')
+  const guarantees = [...page.matchAll(/^- (.+?)\.(?: |$)/gm)].map(([, firstSentence]) => firstSentence)
+  const [, table = ''] = /^\| Guarantee \|.*\n.*\n((?:\|.*\n)+)/m.exec(read('test/README.md')) ?? []
+  assert.ok(guarantees.length > 15)
+  assert.deepEqual(table.match(/(?<=^\| ).+?(?= \|)/gm), guarantees)
+})
+
+test("the list of automatic deletions gives the retention of each of the chart's examples that deletes history", () => {
+  const rows = read('docs/concepts.md').matchAll(/^\| The chart's examples? (.+) \| (\d+) hours? \| `(\w+)` \|$/gm)
+  const listed = [...rows].flatMap(([, names = '', hours, fit]) =>
+    (names.match(/[\w-]+\.yaml/g) ?? []).map((name) => `${name} ${hours}h ${fit}`),
+  )
+  const actual = readdirSync(join(root, 'helm/keelson/examples')).flatMap((name) => {
+    const { autoCompaction, compactToFit } = parse(read(`helm/keelson/examples/${name}`))
+    return autoCompaction || compactToFit ? [`${name} ${autoCompaction?.retention} ${compactToFit}`] : []
+  })
+  assert.deepEqual(listed.sort(), actual.sort())
+})
+
+test('docs/reference/client-api.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/client-api.md'), clientApiPage())
 })
 
 test('no page for operators mentions protocol levels', () => {
