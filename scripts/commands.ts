@@ -126,7 +126,7 @@ const groups: Readonly<Record<string, Group>> = {
     byDefault: 'server',
     commands: {
       server: ['test/bench/main.ts', 'throughput and latency, compared with etcd'],
-      release: ['test/bench/release/main.ts', 'the tables of the benchmark page, in about an hour (needs Go)'],
+      release: ['test/bench/release/main.ts', 'the published benchmark results, in over an hour (needs Go)'],
       'go-client': [
         'test/bench/go-client/main.ts',
         'Kubernetes loads through the Go client, compared with etcd (needs Go)',

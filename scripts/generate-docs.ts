@@ -5,6 +5,7 @@ import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { referencePage } from '../src/tools/keelsonctl/help/reference-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
+import { benchmarkPage } from './benchmark-page.ts'
 import { bitnamiValuesPage } from './bitnami-values-page.ts'
 import { bitnamiVariablesPage } from './bitnami-variables-page.ts'
 import { clientApiPage } from './client-api-page.ts'
@@ -25,6 +26,7 @@ writeFileSync(new URL('configuration.md', reference), configurationPage())
 writeFileSync(new URL('keelsonctl-reference.md', reference), referencePage(await loadCommands(program)))
 writeFileSync(new URL('kubernetes.md', reference), kubernetesPage())
 writeFileSync(new URL('input-limits.md', reference), inputLimitsPage())
+writeFileSync(new URL('benchmark-results.md', reference), benchmarkPage())
 writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('ignored.md', reference), ignoredPage())
 writeFileSync(new URL('bitnami-values.md', reference), bitnamiValuesPage())

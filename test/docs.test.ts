@@ -152,7 +152,8 @@ test('only the upgrade guide and the benchmarks name an earlier or the current v
   )
   const found = pages
     .filter(
-      ({ name }) => /^(docs|helm)\//.test(name) && !/^docs\/(guides\/upgrade|reference\/benchmarks)\.md$/.test(name),
+      ({ name }) =>
+        /^(docs|helm)\//.test(name) && !/^docs\/(guides\/upgrade|reference\/benchmark(s|-results))\.md$/.test(name),
     )
     .flatMap(({ name, text }) =>
       (text.replaceAll(codeBlock, '').match(version) ?? []).map((words) => `${name}: ${words}`),

@@ -1,6 +1,6 @@
 /**
  * Compares this build with the last release on old archives, in a bucket that takes 25 ms for each request.
- * `--smoke` runs one pair with a hundredth of the segments.
+ * `--smoke` runs one pair with a hundredth of the segments. `--no-previous` measures only this build.
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -16,7 +16,9 @@ import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
 import { formatDecimal, formatInteger, median, Table } from './figures.ts'
 
-const { smoke } = parseArgs({ options: { smoke: { type: 'boolean' } } }).values
+const { smoke, 'no-previous': isAlone } = parseArgs({
+  options: { smoke: { type: 'boolean' }, 'no-previous': { type: 'boolean' } },
+}).values
 const pairs = smoke ? 1 : 3
 const segmentsPerDay = smoke ? 86 : 8640
 const latencyMs = 25
@@ -24,8 +26,11 @@ const latencyMs = 25
 const limitSeconds = 30
 
 const current = { name: 'this build', program: keelsonctlProgram }
-const releaseDirectory = dirname(await buildRelease(previousRelease.version))
-const previous = { name: previousRelease.version, program: join(releaseDirectory, 'keelsonctl.js') }
+const allBuilds = [current]
+if (!isAlone) {
+  const releaseDirectory = dirname(await buildRelease(previousRelease.version))
+  allBuilds.push({ name: previousRelease.version, program: join(releaseDirectory, 'keelsonctl.js') })
+}
 
 await using directory = await temporaryDirectory()
 await using member = await KeelsonProcess.start({ dataDir: join(directory.path, 'data') })
@@ -73,7 +78,7 @@ const table = new Table(`Archives in S3 at ${latencyMs} ms a request (medians)`,
   })),
 ])
 
-async function compare(task: string, args: readonly string[], builds = [current, previous], rounds = pairs) {
+async function compare(task: string, args: readonly string[], builds = allBuilds, rounds = pairs) {
   const results = builds.map((build) => ({ ...build, runs: [] as Run[] }))
   const wasStopped = ({ seconds }: Run): boolean => seconds >= limitSeconds
   for (let round = 0; round < rounds; round++)
@@ -90,7 +95,6 @@ async function compare(task: string, args: readonly string[], builds = [current,
 // The prefixes ascend, because the bucket adds keys fastest at its end.
 const hour = await fillArchive(bucket, 'a', client, { days: 1, segments: Math.ceil(segmentsPerDay / 24) })
 await compare('restore an hour', ['restore', hour, 'restored.snap'])
-// Release 0.6 needs about seven minutes for a day.
 const day = await fillArchive(bucket, 'b', client, { days: 1, segments: segmentsPerDay })
 await compare('restore a day', ['restore', day, 'restored.snap'], [current], 1)
 await compare('verify a day', ['verify', day], [current], 1)

@@ -8,7 +8,7 @@ import { KeelsonProcess } from '../support/keelson-process.ts'
 import { LoggedProcess } from '../support/logged-process.ts'
 import { keelsonctlProgram, runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { formatDecimal, formatInteger } from './figures.ts'
+import { formatDecimal, formatInteger, Table } from './figures.ts'
 
 const seconds = Number(process.argv[2] ?? 60)
 const putsPerSecond = 5000
@@ -34,10 +34,14 @@ for (let sent = 0; sent < seconds * putsPerSecond; sent += burst) {
 await Promise.all(inFlight)
 const endMs = Date.now()
 const revision = seconds * putsPerSecond + 1
-console.log(`puts a second: ${formatInteger((1000 * revision) / (performance.now() - startMs))}`)
+const table = new Table('One run', [
+  { title: '', width: 52, align: 'left' },
+  { title: 'result', width: 8 },
+])
+table.row(['puts/s', formatInteger((1000 * revision) / (performance.now() - startMs))])
 await delay(2000)
 const peakKiB = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${archiver.pid}/status`, 'utf8'))?.[1])
-console.log(`peak resident memory of the archiver: ${formatInteger(peakKiB / 1024)} MiB`)
+table.row(['peak resident memory of the archiver, MiB', formatInteger(peakKiB / 1024)])
 await archiver.stop()
 
 for (const target of [Math.round(revision / 10), revision]) {
@@ -54,9 +58,10 @@ for (const target of [Math.round(revision / 10), revision]) {
   ])
   if (status !== 0) throw new Error(stderr)
   const took = (performance.now() - beganMs) / 1000
-  console.log(
-    `restore of ${formatInteger(target)} revisions: ${formatDecimal(took)} s, ${formatInteger(target / took)} a second`,
-  )
+  table.row([`restore of ${formatInteger(target)} revisions, s`, formatDecimal(took)])
   if (target === revision)
-    console.log(`the last revision arrived ${Date.parse(JSON.parse(stdout).time) - endMs} ms after its response`)
+    table.row([
+      'lag of the archiver at the last revision, ms',
+      formatInteger(Date.parse(JSON.parse(stdout).time) - endMs),
+    ])
 }

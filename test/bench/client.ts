@@ -79,9 +79,9 @@ const workloads: Record<string, readonly [ours: Request, theirs: Request]> = {
   get: [(key) => client.get(key), (key) => etcd3.get(key).string()],
 }
 try {
-  const titles = ['request', 'in flight', 'requests/s', 'etcd3', 'ratio', 'CPU µs', 'etcd3', 'ratio']
+  const titles = ['request', 'in flight', 'requests/s', 'with etcd3', 'ratio', 'CPU, µs', 'with etcd3', 'ratio']
   const table = new Table(
-    'keelson-client compared with etcd3',
+    `Keelson's client compared with etcd3, in medians of ${rounds} rounds`,
     titles.map((title) => ({ title, width: 10 })),
   )
   for (const [name, pair] of Object.entries(workloads)) {

@@ -17,12 +17,12 @@ const timings = [
 ]
 
 export async function failover(rounds: number): Promise<void> {
-  const table = new Table(`Milliseconds from kill -9 of the leader of three to the next write, of ${rounds}`, [
+  const table = new Table(`Milliseconds from kill -9 of the leader of three to the next write, in ${rounds} rounds`, [
     { title: '', width: 34, align: 'left' },
     { title: 'median', width: 8 },
     { title: 'min', width: 8 },
     { title: 'max', width: 8 },
-    { title: 'wanted', width: 8 },
+    { title: 'target', width: 8 },
   ])
   for (const { name, wanted, args } of timings) {
     const words = [...process.execArgv, program, '--rounds', String(rounds), ...args]

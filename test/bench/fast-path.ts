@@ -50,13 +50,15 @@ const features = {
 const key = 'bench/key'
 const paths = { put: methods.put.path, get: methods.range.path }
 const columns: readonly Column[] = [
-  { title: 'delay ms', width: 8 },
+  { title: 'delay, ms', width: 9 },
   { title: 'request', width: 16, align: 'left' },
   { title: 'client at', width: 14, align: 'left' },
-  ...['in flight', 'p50 off', 'p50 on', 'ratio', 'off/s', 'on/s', 'ratio', 'CPU ratio', 'used %'].map((title) => ({
-    title,
-    width: 9,
-  })),
+  ...['in flight', 'p50 off', 'p50 on', 'ratio', 'rate off', 'rate on', 'ratio', 'CPU ratio', 'used %'].map(
+    (title) => ({
+      title,
+      width: 9,
+    }),
+  ),
 ]
 
 function listWorkloads({ nodes, inFlight: loads }: FastPathBench): Workload[] {
@@ -83,7 +85,7 @@ export async function fastPath(bench: FastPathBench): Promise<void> {
   for (const cluster of [off, on]) cluster.setLatency(1)
   for (const cluster of [off, on]) await warmUpCluster(cluster, kind, bodyFiles)
   const table = new Table(
-    `Puts and linearizable gets with ${feature.name} off and on, latencies in milliseconds; ${nodes} members on this machine`,
+    `Puts and linearizable gets with ${feature.name} off and on, with latencies in milliseconds and rates per second; ${nodes} members on this machine`,
     columns,
   )
   for (const delayMs of delaysMs) {

@@ -1,4 +1,5 @@
 /** Medians, percentiles and tables. */
+import { recordRow } from '../support/recorded-tables.ts'
 
 /** @param part between 0 and 1 */
 export function percentile(numbers: readonly number[], part: number): number {
@@ -25,23 +26,41 @@ export function formatDecimal(figure: number, digits = 2): string {
   return Number.isNaN(figure) ? '-' : figure.toFixed(digits)
 }
 
+export const ratioTitles: readonly string[] = ['ratio', 'lowest', 'highest']
+
+/** The cells of the columns `ratioTitles`: the median, the lowest and the highest of the per-round ratios. */
+export function ratioCells(ours: readonly number[], theirs: readonly number[]): string[] {
+  const ratios = ours.map((figure, i) => figure / (theirs[i] ?? Number.NaN))
+  return [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((each) => formatDecimal(each))
+}
+
 export interface Column {
   readonly title: string
   readonly width: number
   readonly align?: 'left'
 }
 
-/** Prints the heading and column titles immediately, then each row as it is added. */
+/** Prints the heading and column titles immediately, then each row as it is added. A release run also records the rows. */
 export class Table {
+  readonly #heading: string
   readonly #columns: readonly Column[]
+  readonly #isInterim: boolean
 
-  constructor(heading: string, columns: readonly Column[]) {
+  /** An interim table is not recorded, because a later one summarizes it. */
+  constructor(heading: string, columns: readonly Column[], { isInterim = false }: { isInterim?: boolean } = {}) {
+    this.#heading = heading
     this.#columns = columns
+    this.#isInterim = isInterim
     console.log(`\n${heading}\n`)
-    this.row(columns.map(({ title }) => title))
+    this.#print(columns.map(({ title }) => title))
   }
 
   row(cells: readonly string[]): void {
+    this.#print(cells)
+    if (!this.#isInterim) recordRow({ heading: this.#heading, titles: this.#columns.map(({ title }) => title), cells })
+  }
+
+  #print(cells: readonly string[]): void {
     const shown = this.#columns.map(({ width, align }, i) => {
       const cell = cells[i] ?? ''
       return align === 'left' ? cell.padEnd(width) : cell.padStart(width)

@@ -77,7 +77,7 @@ async function starts(start: Start): Promise<Round> {
       'first start to healthy, ms': first.ms,
       'restart to healthy, ms': again.ms,
       'CPU of a restart, ms': again.cpuMs,
-      'resident after a restart, MiB': again.residentMiB,
+      'resident memory after a restart, MiB': again.residentMiB,
     }
   }
 }
@@ -212,7 +212,12 @@ async function connections(start: Start, directory: string): Promise<Round> {
     ),
     'CPU of a new connection without TLS, us': await connectionUs(open.pid, open.plain, 1_000),
     'CPU of a new TLS connection, us': await connectionUs(open.pid, open.secure, 300, context),
-    'CPU of one with a client certificate, us': await connectionUs(mutual.pid, mutual.secure, 300, context),
+    'CPU of a new TLS connection with a client certificate, us': await connectionUs(
+      mutual.pid,
+      mutual.secure,
+      300,
+      context,
+    ),
   })
 }
 

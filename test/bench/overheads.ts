@@ -9,7 +9,7 @@ import { etcdctlProgram } from '../support/etcd-programs.ts'
 import { copyAsInImage, imageEnvironment } from '../support/image-programs.ts'
 import { builtProgram, KeelsonProcess } from '../support/keelson-process.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { formatDecimal, median, ratio, Table } from './figures.ts'
+import { formatDecimal, median, ratioCells, ratioTitles, Table } from './figures.ts'
 import { type Figures, overheadWorkloads, type Round, type Start, type Workload } from './overhead-workloads.ts'
 import { type Build, createCluster, serverEnvironment } from './subjects.ts'
 
@@ -33,7 +33,7 @@ export async function overheads({ rounds, parts = allParts, beside }: OverheadsO
   const builds = [{}, ...others.values()]
   await using copies = await temporaryDirectory()
   const imageBuilds = asked.some(({ isImage }) => isImage) ? await copyBuildsAsInImage(builds, copies.path) : []
-  const titles = ['keelson', ...[...others.keys()].flatMap((name) => [name, 'ratio'])]
+  const titles = ['keelson', ...[...others.keys()].flatMap((name) => [name, ...ratioTitles])]
   const table = new Table(`Medians of ${rounds} rounds, and of the ratios round by round`, [
     { title: '', width: 62, align: 'left' },
     ...titles.map((title) => ({ title, width: 8 })),
@@ -42,10 +42,7 @@ export async function overheads({ rounds, parts = allParts, beside }: OverheadsO
     const [ours = [], ...theirs] = await runInterleaved(work, isImage ? imageBuilds : builds, rounds, isImage)
     for (const row of Object.keys(ours[0] ?? {})) {
       const of = (runs: readonly Figures[]): number[] => runs.map((figures) => figures[row] ?? Number.NaN)
-      const compared = theirs.flatMap((runs) => [
-        formatDecimal(median(of(runs)), 1),
-        formatDecimal(ratio(of(ours), of(runs))),
-      ])
+      const compared = theirs.flatMap((runs) => [formatDecimal(median(of(runs)), 1), ...ratioCells(of(ours), of(runs))])
       table.row([isImage ? `as in the image: ${row}` : row, formatDecimal(median(of(ours)), 1), ...compared])
     }
   }

@@ -72,7 +72,7 @@ export async function regions(seconds: number): Promise<void> {
   for (const [i, { inFlight, values, megabits }] of loads.entries()) {
     const links = `${latencyMs} ms one way, ${megabits === undefined ? 'any bandwidth' : `${megabits} Mbit/s`}`
     const table = new Table(`${inFlight} in flight at each of 3 regions of 3; ${values} values; links of ${links}`, [
-      { title: 'figure', width: 32 },
+      { title: 'figure', width: 36 },
       ...['plain', 'C-Raft', 'ratio'].map((title) => ({ title, width: 9 })),
     ])
     for (const [row, [name, off]] of defined(plain[i], 'each load was run').entries()) {
@@ -124,11 +124,11 @@ async function run(cluster: TestCluster, endpoints: readonly string[], load: Loa
     ...runs.flatMap(
       ({ rate, latenciesMs }, i): Figures => [
         [`puts/s, ${places[i]}`, rate],
-        [`p50 ms, ${places[i]}`, median(latenciesMs)],
+        [`p50 in the ${places[i]}, ms`, median(latenciesMs)],
       ],
     ),
-    ['bytes between regions a put', (bytes() - bytesBefore) / puts],
-    ['CPU µs of all members a put', ((cpu() - cpuBefore) * 1e6) / puts],
+    ['bytes between regions per put', (bytes() - bytesBefore) / puts],
+    ['CPU time of all members per put, µs', ((cpu() - cpuBefore) * 1e6) / puts],
   ]
 }
 

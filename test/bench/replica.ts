@@ -52,7 +52,7 @@ async function measureSourceCost(followed: EtcdCluster): Promise<void> {
   for (let round = 0; round < rounds; round++) {
     for (const { source, runs } of subjects) runs.push(await measure(source, 4))
   }
-  const table = createTable(`The source, median of ${rounds} runs`, 'puts/s', 'CPU µs/put', 'p50 ms', 'p99 ms')
+  const table = createTable(`The source, median of ${rounds} runs`, 'puts/s', 'CPU a put, µs', 'p50, ms', 'p99, ms')
   for (const { source, runs } of subjects) {
     const middle = (field: keyof (typeof runs)[number]): number => median(runs.map((run) => run[field]))
     table.row([
@@ -95,14 +95,14 @@ async function measureLag(source: readonly string[], replica: readonly string[])
   )
   const lagsMs = original.arrivalsMs.map((ms, i) => (copy.arrivalsMs[i] ?? Number.NaN) - ms)
   const figures = [0.5, 0.99, 1].map((part) => formatDecimal(percentile(lagsMs, part), 1))
-  const table = createTable("The replica's lag", 'puts/s', 'median ms', 'p99 ms', 'max ms')
+  const table = createTable("The replica's lag", 'puts/s', 'median, ms', 'p99, ms', 'max, ms')
   table.row([`${formatInteger(count)} probes`, formatInteger(rate), ...figures])
 }
 
 /** Bisects the put rate. A rate is sustained if the target catches up within a quarter of a second after the load. */
 async function measureFeedRate(keelson: Client, endpoints: readonly string[], target: EtcdCluster): Promise<void> {
   await using etcd = new Client({ endpoints: target.endpoints })
-  const table = createTable('The feed, 5 s at each rate', 'puts/s', 'fed/s', 'catch-up ms')
+  const table = createTable('Copying back to etcd, for 5 s at each rate', 'puts/s', 'copied/s', 'catch-up, ms')
   let sustained = 0
   let tooHigh = Number.POSITIVE_INFINITY
   for (let step = 0, offered = 500; step < 5; step++) {
@@ -163,7 +163,7 @@ async function measurePauses(): Promise<void> {
       await feedNewEtcd(keelson, etcd)
       await measure('demotion')
     }
-    const table = createTable(`The slowest put of each of ${rounds} rounds`, 'median ms', 'max ms')
+    const table = createTable(`The slowest put of each of ${rounds} rounds`, 'median, ms', 'max, ms')
     for (const [name, ms] of results) table.row([name, formatInteger(median(ms)), formatInteger(Math.max(...ms))])
   } finally {
     await etcd[Symbol.asyncDispose]()

@@ -7,14 +7,14 @@ import { Client } from '../../src/client/index.ts'
 import { KeelsonProcess } from '../support/keelson-process.ts'
 import { runKeelsonctl } from '../support/run-keelsonctl.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { formatDecimal, formatInteger, median } from './figures.ts'
+import { formatDecimal, formatInteger, median, ratioCells, ratioTitles, Table } from './figures.ts'
 import { cpuSeconds, endedChildrenCpuSeconds } from './subjects.ts'
 
 const [keys = 100_000, valueBytes = 100, rounds = 3] = process.argv.slice(2).map(Number)
 /** The member writes rows to its engine in the background. */
 const settleMs = 2000
 
-async function measureRound(): Promise<number> {
+async function measureRound(): Promise<{ importSeconds: number; revertSeconds: number }> {
   await using directory = await temporaryDirectory()
   await using member = await KeelsonProcess.start({ dataDir: join(directory.path, 'data') })
   await using client = new Client({ endpoints: member.endpoint, requestTimeoutMs: 60_000 })
@@ -38,10 +38,25 @@ async function measureRound(): Promise<number> {
   writeFileSync(file, JSON.stringify(pairs))
   const importSeconds = await measure('import', file)
   const { header } = await client.kv.delete('/app/', { prefix: true })
-  return (await measure('revert', '/app/', `--to-revision=${header.revision - 1}`)) / importSeconds
+  return { importSeconds, revertSeconds: await measure('revert', '/app/', `--to-revision=${header.revision - 1}`) }
 }
 
-console.log(`CPU time for ${formatInteger(keys)} keys with values of ${formatInteger(valueBytes)} bytes`)
-const ratios: number[] = []
-for (let round = 0; round < rounds; round++) ratios.push(await measureRound())
-console.log(`revert / import: ${median(ratios).toFixed(2)}`)
+const reverts: number[] = []
+const imports: number[] = []
+for (let round = 0; round < rounds; round++) {
+  const { importSeconds, revertSeconds } = await measureRound()
+  reverts.push(revertSeconds)
+  imports.push(importSeconds)
+}
+const table = new Table(
+  `Medians of ${rounds} rounds, for ${formatInteger(keys)} keys with values of ${formatInteger(valueBytes)} bytes`,
+  [
+    { title: '', width: 42, align: 'left' },
+    ...['revert', 'import', ...ratioTitles].map((title) => ({ title, width: 8 })),
+  ],
+)
+table.row([
+  'CPU time of the member and keelsonctl, s',
+  ...[reverts, imports].map((seconds) => formatDecimal(median(seconds))),
+  ...ratioCells(reverts, imports),
+])

@@ -10,7 +10,7 @@ import { runCommand } from '../support/run-command.ts'
 import { keelsonctlProgram } from '../support/run-keelsonctl.ts'
 import { SeaweedFs } from '../support/seaweedfs.ts'
 import { temporaryDirectory } from '../support/temporary-directory.ts'
-import { formatDecimal, formatInteger, median, ratio } from './figures.ts'
+import { formatDecimal, formatInteger, median, ratioCells, ratioTitles, Table } from './figures.ts'
 
 const { values } = parseArgs({
   options: {
@@ -85,19 +85,23 @@ for (let pair = 0; pair < pairs; pair++) {
     rounds[isEncrypted ? 'encrypted' : 'plain'].push(await runRound(pair, isEncrypted))
 }
 
-function formatRatio(seconds: (round: Round) => number): string {
-  return `${formatDecimal(ratio(rounds.encrypted.map(seconds), rounds.plain.map(seconds)))} times as long with encryption`
-}
-
-console.log(`${formatInteger(keys)} values of ${formatInteger(valueBytes)} bytes, ${pairs} pairs`)
+const table = new Table(
+  `Medians of ${pairs} pairs, for ${formatInteger(keys)} values of ${formatInteger(valueBytes)} bytes`,
+  [
+    { title: '', width: 40, align: 'left' },
+    ...['encrypted', 'plain', ...ratioTitles].map((title) => ({ title, width: 9 })),
+  ],
+)
+const figures = [
+  ['seconds', 'duration, s', 2],
+  ['cpuSeconds', 'CPU time, s', 2],
+  ['peakMiB', 'peak resident memory, MiB', 0],
+] as const
 for (const step of ['save', 'save --keep', 'restore'] as const) {
-  console.log(`${step}: ${formatRatio((round) => round[step].seconds)}`)
-  for (const [kind, each] of Object.entries(rounds)) {
-    const runs = each.map((round) => round[step])
-    const times = runs.map(({ seconds }) => formatDecimal(seconds)).join(', ')
-    const cpu = formatDecimal(median(runs.map(({ cpuSeconds }) => cpuSeconds)))
-    const peak = formatInteger(Math.max(...runs.map(({ peakMiB }) => peakMiB)))
-    console.log(`  ${kind}: ${times} s; median CPU time ${cpu} s; peak resident memory ${peak} MiB`)
+  for (const [figure, title, digits] of figures) {
+    const encrypted = rounds.encrypted.map((round) => round[step][figure])
+    const plain = rounds.plain.map((round) => round[step][figure])
+    const medians = [encrypted, plain].map((runs) => formatDecimal(median(runs), digits))
+    table.row([`${step}: ${title}`, ...medians, ...ratioCells(encrypted, plain)])
   }
 }
-console.log(`save and restore: ${formatRatio(({ save, restore }) => save.seconds + restore.seconds)}`)

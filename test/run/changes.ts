@@ -259,7 +259,7 @@ export const rows: readonly Row[] = [
   },
   { paths: guides('migration-bitnami.md'), kubernetes: ['replica/move-from-bitnami'] },
   { paths: ['docs/reference/access-by-endpoint.md'], tests: ['test/e2e/security/security-table'] },
-  { paths: ['docs/reference/benchmarks.md'], tests: ['test/bench/release/sections.test.ts'] },
+  { paths: ['docs/reference/benchmark-results.md'], tests: ['test/bench/release/sections.test.ts'] },
   { paths: ['docs/reference/configuration.md'], tests: ['src/server/config/flags'] },
   { paths: ['docs/reference/errors.md'], tests: ['test/e2e/cli/keelsonctl.test.ts'] },
   { paths: ['docs/reference/keelsonctl-reference.md'], tests: ['src/tools/keelsonctl/program'] },

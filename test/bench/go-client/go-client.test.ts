@@ -48,7 +48,7 @@ const groups = [
   },
   {
     flags: ['--only=steady', '--scale=0.02'],
-    rows: ['default: write p50, ms', 'default: write p99, ms', 'default: resident memory, MiB'],
+    rows: ['write p50, ms', 'write p99, ms', 'resident memory, MiB'],
   },
   { flags: ['--only=ceiling', '--scale=0.1'], rows: ['1000 in flight: its main thread, us'] },
   { flags: ['--only=repair', '--scale=0.02'], rows: ['repair / new member'] },

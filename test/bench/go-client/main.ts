@@ -1,17 +1,20 @@
 /** `npm run bench -- go-client`: Kubernetes loads through the official Go client, which sends each request separately. */
 
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { defined } from '../../../src/base/assert.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
+import { copyBuild, missingImageEngine } from '../../support/image-engine.ts'
 import { buildGenerators, type Flags, type Overload } from '../../support/load-generators.ts'
-import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
+import { temporaryDirectory } from '../../support/temporary-directory.ts'
+import { formatDecimal, formatInteger, median, ratioCells, ratioTitles, Table } from '../figures.ts'
 import { apiServerWrites } from './api-server.ts'
 import { apiServerPods } from './api-server-pods.ts'
 import { apiServerReads } from './api-server-reads.ts'
 import { ceiling } from './ceiling.ts'
 import { everyday, everydayInCgroups } from './everyday.ts'
+import { largeListSituations, largeLists } from './large-lists.ts'
 import { sixGigabytes, twentyGigabytes, twentyGigabytesOnThree } from './large-stores.ts'
 import { memoryLimit, memoryOverloads, neighborOverloads, noisyNeighbor } from './overload.ts'
 import { repair } from './repair.ts'
@@ -55,6 +58,8 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
              the same by default and with 1% of the requests traced, on one or three members, after a longer warm-up
   objects    1 GB of objects on one member: create, list twice, get, update, anonymous memory, backup
   pods       the same on three members, with values that resemble stored pods
+  large-lists
+             four situations of "bench -- compare" in which lists of over 1 MiB saturate the members; needs cgroups
   keys       many keys of 60 bytes on one member: fill, memory, latency of puts, restart after kill -9 and a clean stop
   1gb        1 GB of 7 KB objects on one member: backup, hash, adding a member, compacting all of it
   repair     1 GB on three members: the CPU time of a background scrub, then, under load, the repair of a damaged
@@ -73,6 +78,7 @@ Runs Keelson and etcd in turn, each on fresh data in TMPDIR. Needs Linux and Go.
   --only LIST    workloads to run (leases-3,leases-1,objects)
   --pairs N      runs of each server (5; 1 for those without etcd)
   --beside DIR   compare with the build of Keelson in DIR/dist instead of etcd
+  --engines      compare the image's RocksDB (npm run tools -- image-engine) with the npm package's, instead of etcd
   --no-etcd      measure only Keelson
   --keys LIST    key counts for keys (10000000); with several, also prints how the times grow
   --object-bytes LIST  object sizes for objects and pods (5000)
@@ -88,6 +94,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: 'leases-3,leases-1,objects' },
     pairs: { type: 'string' },
     beside: { type: 'string' },
+    engines: { type: 'boolean', default: false },
     'no-etcd': { type: 'boolean', default: false },
     keys: { type: 'string', default: '10000000' },
     'object-bytes': { type: 'string', default: String(objectBytes) },
@@ -135,6 +142,7 @@ const workloads: Readonly<Record<string, Workload>> = {
   'tracing-3': { run: (name, plan) => compareRequestCost(name, plan, tracingCost(3)) },
   objects: { run: (name, plan) => compareObjectSizes(name, plan, 1, watchFlags) },
   pods: { run: (name, plan) => compareObjectSizes(name, plan, 3, { ...watchFlags, pods: true }) },
+  'large-lists': { run: compareLargeLists },
   keys: { run: compareKeyCounts },
   '1gb': { run: (name, plan) => compare(name, plan, wholeStore) },
   repair: { huge: true, run: (name, plan) => compare(name, plan, repair) },
@@ -196,6 +204,15 @@ function overloadGroups(): (readonly Overload[])[] {
   return choose([...memoryOverloads, 'all']).map((name) => (name === 'all' ? memoryOverloads : [name]))
 }
 
+/** Copies the build into `directory`, once for each engine. */
+function copyEngines(directory: string): Server[] {
+  if (missingImageEngine) exitWithUsageError(missingImageEngine)
+  return (['image', 'package'] as const).map((name) => ({
+    name,
+    build: { program: copyBuild(join(directory, name), name) },
+  }))
+}
+
 function chooseServers({ huge }: Workload): Server[] {
   const keelson = { name: 'keelson', build: {} }
   if (options.beside !== undefined) {
@@ -221,9 +238,9 @@ async function compare(name: string, { servers, pairs }: Plan, measure: (run: Ru
     }
     results.push(figures)
     const seconds = formatInteger((performance.now() - startMs) / 1000)
-    printTable(`${name}: pair ${pair} of ${pairs}, in ${seconds} s`, servers, [figures])
+    if (pairs > 1) printPair(`${name}: pair ${pair} of ${pairs}, in ${seconds} s`, servers, figures)
   }
-  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+  printResults(name, servers, results)
   return results
 }
 
@@ -240,22 +257,28 @@ async function compareRequestCost(name: string, { servers, pairs }: Plan, costs:
     const measure = (run: Run) => requestCost(run, servers[1], costs)
     const figures = await runIsolated(measure, { server, scale, signal: interruption.signal })
     results.push(figures)
-    printTable(`${name}: pair ${pair} of ${pairs}`, servers, [figures])
+    if (pairs > 1) printPair(`${name}: pair ${pair} of ${pairs}`, servers, figures)
   }
-  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+  printResults(name, servers, results)
 }
 
 async function compareSteady(name: string, { servers, pairs }: Plan, plan: SteadyPlan): Promise<void> {
   const server = defined(servers[0], 'Keelson is measured')
   const measure = (run: Run) => steady(run, servers[1], plan, pairs)
   const results = await runIsolated(measure, { server, scale, signal: interruption.signal })
-  for (const [i, figures] of results.entries()) printTable(`${name}: pair ${i + 1} of ${pairs}`, servers, [figures])
-  if (pairs > 1) printTable(`${name}: medians of ${pairs} pairs`, servers, results)
+  if (pairs > 1)
+    for (const [i, figures] of results.entries()) printPair(`${name}: pair ${i + 1} of ${pairs}`, servers, figures)
+  printResults(name, servers, results)
 }
 
 async function compareObjectSizes(name: string, plan: Plan, members: number, load: Flags): Promise<void> {
   for (const size of objectSizes)
     await compare(`${name} (${formatInteger(size)} bytes)`, plan, (run) => objects(run, size, members, load))
+}
+
+async function compareLargeLists(name: string, plan: Plan): Promise<void> {
+  for (const { title, situation } of largeListSituations())
+    await compare(`${name} (${title})`, plan, (run) => largeLists(run, situation))
 }
 
 async function compareKeyCounts(name: string, plan: Plan): Promise<void> {
@@ -280,36 +303,45 @@ function column(results: Results, server: number, row: string): number[] {
   return results.map((pair) => pair[server]?.[row] ?? Number.NaN)
 }
 
-function printTable(heading: string, servers: readonly Server[], results: Results): void {
-  const ratioTitles = results.length === 1 ? ['ratio'] : ['ratio', 'lowest', 'highest']
-  const titles = [...servers.map(({ name }) => name), ...(servers.length > 1 ? ratioTitles : [])]
-  const table = new Table(heading, [titleColumn, ...titles.map((title) => ({ title, width: 10 }))])
+function printPair(heading: string, servers: readonly Server[], figures: readonly Figures[]): void {
+  printTable(heading, servers, [figures], { isInterim: true })
+}
+
+function printResults(name: string, servers: readonly Server[], results: Results): void {
+  const runs = results.length > 1 ? `Medians of ${results.length} ${servers.length > 1 ? 'pairs' : 'runs'}` : 'One run'
+  printTable(`${runs} of the workload ${name}`, servers, results, { isInterim: false })
+}
+
+function printTable(heading: string, servers: readonly Server[], results: Results, kind: { isInterim: boolean }): void {
+  const comparisons = results.length === 1 ? ['ratio'] : ratioTitles
+  const titles = [...servers.map(({ name }) => name), ...(servers.length > 1 ? comparisons : [])]
+  const table = new Table(heading, [titleColumn, ...titles.map((title) => ({ title, width: 10 }))], kind)
   for (const row of Object.keys(results[0]?.[0] ?? {})) {
     const columns = servers.map((_, i) => column(results, i, row))
     const [ours = [], theirs = []] = columns
-    const ratios = ours.map((figure, i) => figure / (theirs[i] ?? Number.NaN))
-    const spread = [median(ratios), Math.min(...ratios), Math.max(...ratios)]
     // A median would hide failures and elections that occur in only a few runs.
-    const isEventCount = /(failed requests|elections)$/.test(row)
+    const isEventCount = /(failed requests|elections|runs with a crash)$/.test(row)
     if (isEventCount) {
       const totals = columns.map((counts) => formatInteger(counts.reduce((sum, count) => sum + count)))
       table.row([results.length > 1 ? `${row}, total` : row, ...totals])
     } else {
-      table.row([row, ...columns.map(median).map(formatFigure), ...spread.map((ratio) => formatDecimal(ratio))])
+      table.row([row, ...columns.map(median).map(formatFigure), ...ratioCells(ours, theirs)])
     }
   }
 }
 
 function formatFigure(figure: number): string {
-  return figure >= 100 ? formatInteger(figure) : formatDecimal(figure)
+  return figure >= 100 || Number.isInteger(figure) ? formatInteger(figure) : formatDecimal(figure)
 }
 
 async function bench(): Promise<void> {
+  await using copies = options.engines ? await temporaryDirectory() : undefined
+  const engines = copies && copyEngines(copies.path)
   const selected = options.only.split(',').map((name) => {
     const workload = Object.hasOwn(workloads, name) ? workloads[name] : undefined
     if (workload === undefined) exitWithUsageError(`unknown workload "${name}"`)
     const pairs = parseCount('--pairs', options.pairs ?? (workload.huge ? '1' : '5'))
-    return { name, workload, plan: { pairs, servers: chooseServers(workload) } }
+    return { name, workload, plan: { pairs, servers: engines ?? chooseServers(workload) } }
   })
   buildGenerators()
   // npm forwards a signal that the terminal has already delivered, so the handlers must survive the first one.

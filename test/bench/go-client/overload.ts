@@ -103,7 +103,7 @@ export async function memoryLimit(
     await using cgroup = MemoryCgroup.require(limitMiB * MiB)
     const { exit, peakMiB, aboveGuideMiB, failed } = await overloadInCgroup(run, cgroup, overloads)
     const name = overloads.length > 1 ? 'all' : overloads.join()
-    figures[`${name}: members that ended`] = exit === undefined ? 0 : 1
+    figures[`${name}: runs with a crash`] = exit === undefined ? 0 : 1
     figures[`${name}: peak anonymous memory, MiB`] = peakMiB
     figures[`${name}: afterwards above the guide, MiB`] = aboveGuideMiB
     figures[`${name}: failed requests`] = failed

@@ -18,7 +18,7 @@ const usualRate = 100
 /** As many requests as 15 usual minutes. The usual load that follows compacts them. */
 const warmUp = { rate: 1500, seconds: 60 }
 const settleSeconds = 40
-/** Each round includes one compaction. */
+/** At scale 1, each round includes one compaction, because the load compacts after 30 s at any scale. */
 const roundSeconds = 32
 const scrapeSeconds = 15
 const prometheusHeaders = { accept: 'application/openmetrics-text;version=1.0.0', 'accept-encoding': 'gzip' }
@@ -37,7 +37,7 @@ export const acrossZones: SteadyPlan = { members: 3, delayMs: 1, settings: { def
 export const fiveAcrossZones: SteadyPlan = {
   ...acrossZones,
   members: 5,
-  settings: { default: [], slots: ['--enable-fast-path'] },
+  settings: { default: [], 'fast path': ['--enable-fast-path'] },
 }
 export const acrossZonesAtOnce: SteadyPlan = { ...acrossZones, isSimultaneous: true }
 export const onLoopback: SteadyPlan = { ...acrossZones, delayMs: 0 }
@@ -135,7 +135,9 @@ async function measureRound({ cluster, load }: Side): Promise<Figures> {
 
 function withSettingNames(names: readonly string[], figuresOf: (setting: number) => Figures | undefined): Figures {
   const rows = names.flatMap((name, i) =>
-    Object.entries(figuresOf(i) ?? {}).map(([row, figure]) => [`${name}: ${row}`, figure] as const),
+    Object.entries(figuresOf(i) ?? {}).map(
+      ([row, figure]) => [names.length > 1 ? `${name}: ${row}` : row, figure] as const,
+    ),
   )
   return Object.fromEntries(rows)
 }

@@ -4,7 +4,7 @@ import { TestClient } from '../../support/client.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { ProcessCpuTime, untilIdle } from '../cpu-time.ts'
-import { formatDecimal, formatInteger, median, Table } from '../figures.ts'
+import { formatDecimal, formatInteger, median, ratioCells, ratioTitles, Table } from '../figures.ts'
 import type { Dimension, Server } from '../growth-workloads.ts'
 import { createCluster, createKeelsonCluster, type KeelsonOptions, startSubject } from '../subjects.ts'
 
@@ -32,10 +32,10 @@ export async function compareCpuTime(groups: readonly Group[], options: Comparis
   if (missing === undefined) servers.set('etcd', undefined)
   else console.log(`${missing}; etcd is not measured`)
   if (beside !== undefined) servers.set('beside', { program: resolve(beside, 'dist/cli/keelson.js') })
-  const table = new Table(`CPU time in milliseconds, and its ratio to etcd's; medians of ${rounds}`, [
+  const table = new Table(`CPU time in milliseconds, and its ratio to etcd's; medians of ${rounds} rounds`, [
     { title: 'work', width: 66, align: 'left' },
     { title: 'keys', width: 8 },
-    ...[...servers.keys(), 'ratio', 'lowest', 'highest'].map((title) => ({ title, width: 8 })),
+    ...[...servers.keys(), ...ratioTitles].map((title) => ({ title, width: 8 })),
   ])
   for (const group of groups.filter(({ of }) => parts?.includes(of) ?? true)) {
     for (const size of sizes) {
@@ -46,12 +46,11 @@ export async function compareCpuTime(groups: readonly Group[], options: Comparis
       }
       for (const [i, { work }] of group.works.entries()) {
         const column = (name: string): number[] => runs.get(name)?.map((run) => run[i] ?? Number.NaN) ?? []
-        const ratios = column('keelson').map((ms, round) => ms / (column('etcd')[round] ?? Number.NaN))
         table.row([
           `${group.of}: ${work}`,
           formatInteger(size),
           ...[...servers.keys()].map((name) => formatDecimal(median(column(name)), 1)),
-          ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => formatDecimal(ratio)),
+          ...ratioCells(column('keelson'), column('etcd')),
         ])
       }
     }

@@ -5,6 +5,7 @@ export type Role = 'leader' | 'follower'
 
 export interface Fault {
   readonly name: string
+  readonly title: string
   readonly kind: 'outage' | 'slowdown'
   /** Defaults to both. */
   readonly roles?: readonly Role[]
@@ -33,13 +34,30 @@ function links(outMs: number, inMs: number, peers: 'both' | 'leader' = 'both'): 
 }
 
 export const faults: readonly Fault[] = [
-  { name: 'hung-disk', kind: 'outage', inject: syncs(hungMs) },
-  { name: 'cut-from-leader', kind: 'outage', roles: ['follower'], inject: links(cut, cut, 'leader') },
-  { name: 'cut-from-both', kind: 'outage', hearsNoPeer: true, inject: links(cut, cut) },
-  { name: 'only-sends', kind: 'outage', hearsNoPeer: true, inject: links(0, cut) },
-  { name: 'only-receives', kind: 'outage', inject: links(cut, 0) },
-  { name: 'syncs-500ms', kind: 'slowdown', leavesService: true, inject: syncs(500) },
-  { name: 'syncs-1500ms', kind: 'slowdown', leavesService: true, inject: syncs(1500) },
-  { name: 'links-100ms', kind: 'slowdown', inject: links(100, 100) },
-  { name: 'stopped-80', kind: 'slowdown', inject: (cluster, sick) => cluster.throttle(sick, 0.8) },
+  { name: 'hung-disk', title: 'hung disk', kind: 'outage', inject: syncs(hungMs) },
+  {
+    name: 'cut-from-leader',
+    title: 'cut off from the leader',
+    kind: 'outage',
+    roles: ['follower'],
+    inject: links(cut, cut, 'leader'),
+  },
+  {
+    name: 'cut-from-both',
+    title: 'cut off from both peers',
+    kind: 'outage',
+    hearsNoPeer: true,
+    inject: links(cut, cut),
+  },
+  { name: 'only-sends', title: 'only sends', kind: 'outage', hearsNoPeer: true, inject: links(0, cut) },
+  { name: 'only-receives', title: 'only receives', kind: 'outage', inject: links(cut, 0) },
+  { name: 'syncs-500ms', title: 'syncs of 0.5 s', kind: 'slowdown', leavesService: true, inject: syncs(500) },
+  { name: 'syncs-1500ms', title: 'syncs of 1.5 s', kind: 'slowdown', leavesService: true, inject: syncs(1500) },
+  { name: 'links-100ms', title: 'links gain 100 ms each way', kind: 'slowdown', inject: links(100, 100) },
+  {
+    name: 'stopped-80',
+    title: 'stopped 80% of the time',
+    kind: 'slowdown',
+    inject: (cluster, sick) => cluster.throttle(sick, 0.8),
+  },
 ]

@@ -63,7 +63,10 @@ const servers = options.withEtcd ? [keelson, { name: 'etcd', build: undefined }]
 const bothRoles: readonly Role[] = ['leader', 'follower']
 const interruption = new AbortController()
 
-/** Runs the trials in batches, so that no cluster starts while another is measured. Returns the exit code. */
+/**
+ * Runs the trials in batches, so that no cluster starts while another is measured. A trial that does not finish is tried once
+ * more. Returns the exit code.
+ */
 async function runTrials(trials: readonly Trial[]): Promise<number> {
   const { jobs, scale } = options
   const { signal } = interruption
@@ -77,12 +80,16 @@ async function runTrials(trials: readonly Trial[]): Promise<number> {
       return 2
     }
   }
-  const codes = [0]
-  for (let first = 0; first < trials.length; first += jobs) {
-    codes.push(...(await Promise.all(trials.slice(first, first + jobs).map(attempt))))
-    if (signal.aborted) process.exit(130)
+  const codes = new Map<Trial, number>()
+  const runAll = async (pending: readonly Trial[]): Promise<void> => {
+    for (let first = 0; first < pending.length; first += jobs) {
+      await Promise.all(pending.slice(first, first + jobs).map(async (trial) => codes.set(trial, await attempt(trial))))
+      if (signal.aborted) process.exit(130)
+    }
   }
-  return Math.max(...codes)
+  await runAll(trials)
+  await runAll(trials.filter((trial) => codes.get(trial) === 2))
+  return Math.max(0, ...codes.values())
 }
 
 async function measureFaults(kind: Fault['kind']): Promise<number> {
@@ -93,7 +100,7 @@ async function measureFaults(kind: Fault['kind']): Promise<number> {
     const title = `${fault.name}, ${role}, ${server.name}`
     const measure = async (run: Run): Promise<string[]> => {
       const outcome = await runFault(run, fault, role)
-      printRow(title, outcome)
+      printRow(fault, role, server.name, outcome)
       if (options.save !== undefined)
         appendFileSync(options.save, `${JSON.stringify({ fault: fault.name, role, server: server.name, outcome })}\n`)
       return server === keelson ? brokenPromises(fault, outcome) : []

@@ -59,7 +59,7 @@ export function putMedianMs(requests: readonly Request[], untilMs: number): numb
   )
 }
 
-export function brokenPromises(fault: Omit<Fault, 'name' | 'inject'>, outcome: Outcome): string[] {
+export function brokenPromises(fault: Omit<Fault, 'name' | 'title' | 'inject'>, outcome: Outcome): string[] {
   const broken: string[] = []
   for (const application of applications) {
     const { lostLease, appliedTwice, watchGaps, silentWatches } = outcome[application]

@@ -1,18 +1,19 @@
 /** The printed figures of each kind of fault. */
 import { formatDecimal, Table } from '../figures.ts'
-import type { Fault } from './faults.ts'
+import type { Fault, Role } from './faults.ts'
 import { applications, failuresOf, type Outcome, putMedianMs, type Request } from './outcome.ts'
 
-type Cells = Readonly<Record<string, (outcome: Outcome) => string>>
+type Cells = Readonly<Record<string, (outcome: Outcome, role: Role) => string>>
 
 const reactions: Cells = {
-  'other leader, s': (outcome) => secondsUntil(outcome, outcome.replacedMs),
-  'dropped, s': (outcome) => secondsUntil(outcome, outcome.dropsMs[0]),
+  'another member leads after, s': (outcome, role) =>
+    role === 'leader' ? secondsUntil(outcome, outcome.replacedMs) : '',
+  'Service drops it after, s': (outcome) => secondsUntil(outcome, outcome.dropsMs[0]),
 }
 
 const tables: Readonly<Record<Fault['kind'], { readonly heading: string; readonly cells: Cells }>> = {
   outage: {
-    heading: 'The member cannot serve. Two figures are for all endpoints, and behind the Service.',
+    heading: 'One run of each fault, with two figures for all endpoints and behind the Service',
     cells: {
       ...reactions,
       'requests sent': (outcome) =>
@@ -26,8 +27,7 @@ const tables: Readonly<Record<Fault['kind'], { readonly heading: string; readonl
     },
   },
   slowdown: {
-    heading:
-      'The member is slow. Latencies are medians of puts in ms, before the fault and at the end of its first minute.',
+    heading: 'One run of each fault, with the median put latency in ms before the fault and at its end',
     cells: {
       ...reactions,
       'at the other members': (outcome) => latencies(outcome, outcome.others),
@@ -40,14 +40,17 @@ const tables: Readonly<Record<Fault['kind'], { readonly heading: string; readonl
 }
 
 /** Prints the heading, and returns a function that prints a row. */
-export function startFaultTable(kind: Fault['kind']): (title: string, outcome: Outcome) => void {
+export function startFaultTable(
+  kind: Fault['kind'],
+): (fault: Fault, role: Role, server: string, outcome: Outcome) => void {
   const { heading, cells } = tables[kind]
-  const table = startTable(heading, Object.keys(cells))
-  return (title, outcome) => table.row([title, ...Object.values(cells).map((cell) => cell(outcome))])
+  const table = startTable(heading, ['on', 'server', ...Object.keys(cells)])
+  return ({ title }, role, server, outcome) =>
+    table.row([title, role, server, ...Object.values(cells).map((cell) => cell(outcome, role))])
 }
 
 export function startTable(heading: string, titles: readonly string[]): Table {
-  const columns = titles.map((title) => ({ title, width: title.length + 2 }))
+  const columns = titles.map((title) => ({ title, width: Math.max(8, title.length + 2) }))
   return new Table(heading, [{ title: '', width: 35, align: 'left' }, ...columns])
 }
 

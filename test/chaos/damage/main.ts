@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util'
 import { optionsOrExit, wholeNumber } from '../../support/command-line.ts'
 import { etcdMissing } from '../../support/etcd-process.ts'
 import { describeSchedule, drawSchedule } from '../../support/fault-schedule.ts'
+import { recordRow } from '../../support/recorded-tables.ts'
 import { temporaryDirectory } from '../../support/temporary-directory.ts'
 import { checkCombination } from './combination.ts'
 import { etcd, prepareKeelson } from './servers.ts'
@@ -64,9 +65,12 @@ async function sweepSingleFaults(): Promise<void> {
   }
   await using build = await temporaryDirectory()
   await sweep({ ...options, server: isEtcd ? etcd : await prepareKeelson(build.path), limitMs: 60_000, onResult })
-  print(`\n${seen.length} trials from seed ${options.seed}`)
+  const heading = `${seen.length} trials on ${isEtcd ? 'etcd' : 'Keelson'} from seed ${options.seed}`
+  print(`\n${heading}`)
   for (const [outcome, title] of Object.entries(outcomes)) {
-    print(`${String(seen.filter((each) => each === outcome).length).padStart(5)}  ${title}`)
+    const count = String(seen.filter((each) => each === outcome).length)
+    print(`${count.padStart(5)}  ${title}`)
+    recordRow({ heading, titles: ['outcome', 'trials'], cells: [title, count] })
   }
 }
 

@@ -6,6 +6,7 @@ import type { Finding } from './verdict.ts'
 
 const shownErrorChars = 170
 const marks: Partial<Record<Fate['state'], string>> = { blocking: '!', unrequested: '?' }
+const serverTitles: Readonly<Record<string, string>> = { build: 'keelson', release: 'the last release' }
 const inSeconds = (ms: number): string => formatDecimal(ms / 1000, 1)
 const nameRun = ({ server, isRepeat }: Outcome): string => (isRepeat ? `${server}, repeated` : server)
 const nameClient = ({ client, connection }: Experience | Finding): string => `${client}, ${connection}`
@@ -32,6 +33,7 @@ export function printSituation(situation: Situation, runs: readonly Outcome[]): 
   const table = new Table(
     `${describeSituation(situation)}: failed calls, and what was lost. "!" marks a failed waiter whose key blocks the queue, and "?" an unrequested response.`,
     titles.map((title, column) => ({ title, width: widthOf(column), align: 'left' })),
+    { isInterim: true },
   )
   for (const row of rows) table.row(row)
 }
@@ -54,7 +56,7 @@ export function printFindings(heading: string, findings: readonly Finding[]): vo
   for (const found of findings) console.log(`  ${nameClient(found)}: ${found.topic}: ${shorten(found.detail)}`)
 }
 
-/** Prints Markdown. Each situation has a run for each server, and counts for the clients that all of them had. */
+/** Each situation has a run for each server, and counts for the clients that all of them had. */
 export function printSummary(servers: readonly string[], situations: readonly (readonly Outcome[])[]): void {
   const entries = situations.flatMap((runs) =>
     runs.flatMap(({ server, experiences }) =>
@@ -72,16 +74,18 @@ export function printSummary(servers: readonly string[], situations: readonly (r
     'Lost waiters': losses(/lock|election/),
     Demotions: losses(/primary/),
   }
-  const titles = ['Client', ...Object.keys(columns)]
-  console.log(`\nTotals of the first runs of ${situations.length} situations, as ${servers.join(' / ')}:\n`)
-  console.log(`| ${titles.join(' | ')} |\n|${'---|'.repeat(titles.length)}`)
+  const table = new Table(`Totals of the first runs of ${situations.length} situations`, [
+    ...['client', 'server'].map((title) => ({ title, width: 18, align: 'left' }) as const),
+    ...Object.keys(columns).map((title) => ({ title, width: 13 })),
+  ])
   for (const client of new Set(entries.map((entry) => entry.client))) {
-    const own = entries.filter((entry) => entry.client === client)
-    const cells = Object.values(columns).map((count) => {
-      const total = (server: string): number =>
-        own.filter((entry) => entry.server === server).reduce((sum, entry) => sum + (count(entry) ?? 0), 0)
-      return own.some((entry) => count(entry) !== undefined) ? servers.map(total).join(' / ') : ''
-    })
-    console.log(`| ${[client, ...cells].join(' | ')} |`)
+    for (const server of servers) {
+      const own = entries.filter((entry) => entry.client === client && entry.server === server)
+      const totals = Object.values(columns).map((count) => {
+        const counts = own.flatMap((entry) => count(entry) ?? [])
+        return counts.length === 0 ? '' : String(counts.reduce((sum, each) => sum + each))
+      })
+      table.row([client, serverTitles[server] ?? server, ...totals])
+    }
   }
 }
