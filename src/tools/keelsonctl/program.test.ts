@@ -103,6 +103,11 @@ for (const [line, only] of [
   })
 }
 
+test('program: options lists the exit codes in ascending order', () => {
+  const [, table = ''] = optionsHelp().split('Exit codes:')
+  assert.deepEqual(table.match(/(?<=^ +)\d+/gm)?.map(Number), [0, 1, 2, 3, 4, 5, 128, 130, 143])
+})
+
 const refusals = [
   { words: ['putt', 'a'], want: /^unknown command "putt" for "keelsonctl"\n\nDid you mean this\?\n\tput\n/ },
   {

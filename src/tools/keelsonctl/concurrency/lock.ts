@@ -30,10 +30,12 @@ export const lock = command({
   description: `Acquires a lock, prints its key, and holds it until interrupted.
 
 If a program is given, runs it while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and exits with
-its exit code. Put '--' before a program that has flags. If the owner dies, the lock is released after --ttl seconds.
+its exit code, or with 255 if a signal kills it. Put '--' before a program that has flags. If this command is killed, the program
+continues, and the lock is released after --ttl seconds.
 
 After SIGTERM or SIGHUP, the program gets SIGTERM. After these signals and Ctrl-C, and if a signal kills the program, the lock is
-held until the processes that the program has started have exited too. A further signal sends SIGTERM to those that remain.
+held until the processes that the program has started have exited too. On Linux, a further signal sends SIGTERM to those that
+remain. The command does not wait for a daemon that has detached itself, or for what a program leaves behind when it exits normally.
 
 The lock is lost if its key or lease is deleted, or if no member renews the lease for --ttl seconds. The program and the processes
 that it has started then get SIGTERM, and the command exits with 1 once the program has exited.`,

@@ -16,7 +16,11 @@ export const search = command({
   usage: 'search [options] <pattern>',
   summary: 'Finds text or a regular expression in all keys and values',
   description: `The member searches the keys that you may read and streams the matches in no particular order. Each line shows
-a key, a tab, and the text around the first match in its value. Without --regex, \\xNN in the pattern matches that byte.`,
+a key, a tab, and the text around the first match in its value. Without --regex, \\xNN in the pattern matches that byte.
+
+Keys and values are read as UTF-8. A pattern has at most 1,000 characters. A regular expression has the u flag only if it
+contains \\u{...} or a character above U+FFFF. A member runs at most four searches at once, and cancels a search that takes
+more than 10 seconds for about 256 KiB of data.`,
   flags: {
     regex: bool('<pattern> is a JavaScript regular expression', false, 'E'),
     'ignore-case': bool('match case-insensitively', false, 'i'),

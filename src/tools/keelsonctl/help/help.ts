@@ -16,7 +16,7 @@ export const help = command({
 export const options = command({
   name: 'options',
   usage: 'options',
-  summary: 'Lists the flags that every command accepts',
+  summary: 'Lists the flags that every command accepts, and the exit codes',
   async run({ session }) {
     await session.outVerbatim(optionsHelp())
   },

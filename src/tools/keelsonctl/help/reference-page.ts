@@ -2,6 +2,7 @@
 
 import { describeFlags } from '../../../platform/command-line/flags.ts'
 import type { Command, Group } from '../shared/command.ts'
+import { describeExitCodes } from '../shared/exit-codes.ts'
 import { globalFlags } from '../shared/global-flags.ts'
 import { formatExamples, type Program } from '../shared/program.ts'
 
@@ -10,12 +11,15 @@ export function referencePage(program: Program): string {
 
 # All commands of ${program.name}
 
-\`${program.name} help <command>\` prints the same text. The [guide](../guides/${program.name}.md) covers connection settings,
-the exit codes and the differences from etcdctl.
+\`${program.name} help <command>\` prints the same text. The [guide](../guides/${program.name}.md) covers connection settings
+and the differences from etcdctl.
 
 ## Options of every command
 
 ${block(describeFlags(globalFlags))}
+## Exit codes
+
+${block(describeExitCodes())}
 ${program.sections.map((section) => sectionText(program, section)).join('\n')}`
 }
 

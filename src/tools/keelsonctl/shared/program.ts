@@ -18,6 +18,7 @@ import { adviseOnPermissions } from '../../../platform/io/permission-advice.ts'
 import { Code } from '../../../rules/errors.ts'
 import type { Command, Group } from './command.ts'
 import { adviseOnMissingLogin } from './deployment.ts'
+import { describeExitCodes } from './exit-codes.ts'
 import {
   applyEnvironmentFlags,
   checkTlsFlags,
@@ -333,7 +334,8 @@ export function optionsHelp(): string {
   const variables =
     'Each can also be set by an environment variable: KEELSONCTL_ENDPOINTS or ETCDCTL_ENDPOINTS for --endpoints.\n' +
     'The flags for Kubernetes have no variables, and with any of these flags the ETCDCTL_ variables are ignored.'
-  return `The following options can be passed to any command:\n\n${describeFlags(globalFlags)}\n${variables}\n`
+  const options = `The following options can be passed to any command:\n\n${describeFlags(globalFlags)}\n${variables}\n`
+  return `${options}\nExit codes:\n\n${describeExitCodes()}`
 }
 
 function formatEntries(

@@ -17,11 +17,13 @@ export const snapshotSave = command({
   examples: ['snapshot save backup.db'],
   takesFile: true,
   description: `Saves a snapshot of one member to a file. Among the endpoints, the command chooses a member that has every acknowledged write.
-If no member can confirm that with a quorum, it saves the newest data, and warns. With --keep, it then deletes nothing,
-stores each revision only once, and fails. At a standby that has lost its source, the command only warns.
+If no member confirms that with a quorum within --command-timeout, and at most 10 seconds, it saves the newest data, and warns.
+With --keep, it then deletes nothing, stores each revision only once, and fails. At a standby that has lost its source, the command
+only warns.
 
 If <filename> holds a snapshot with writes that the new one lacks, that file is renamed to <filename>.kept-TIME-ID-rREVISION.
-Only a later kept file of the same history replaces it.
+Only a later kept file of the same history replaces it, which in S3 needs the permissions of --keep. A kept file without a
+revision in its name always stays, and so does an encrypted local one from etcd. Restore a kept file by its name.
 
 The file is written as <filename>.ID.part, verified, synced and renamed, so <filename> is never incomplete. Its last 32
 bytes are the SHA-256 of the preceding bytes. --command-timeout applies only if it is set explicitly.
@@ -43,7 +45,11 @@ and then the oldest snapshots whose names differ only in the time are deleted. T
 the snapshots from before a reinstallation or a restore. If the file system is full, the command also deletes this
 history's oldest snapshots until the new one fits, and warns. It does so only if that makes room and two of them stay:
 
-  keelsonctl snapshot save 's3://backups/keelson-{time}.db' --keep 28`,
+  keelsonctl snapshot save 's3://backups/keelson-{time}.db' --keep 28
+
+In the JSON of --report-file, notContinued counts the snapshots of other histories, and example and reason describe the newest
+of them. The field replaced counts those whose cluster this one has replaced. The field doubt is present if a restore of the
+latest backup would refuse, and deletedForRoom if a full file system made the command delete more than --keep would.`,
   flags: {
     ...storeFlags,
     ...directoryFlags,

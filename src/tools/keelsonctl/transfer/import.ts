@@ -35,7 +35,14 @@ export const importKeys = command({
   description: `Reads the output of export or of "get -w json", or a mapping of keys to values. The file - is stdin. The whole
 file is validated before anything is written. Existing keys are overwritten and keep their leases. A file of more than
 10,000 keys or half of --max-request-bytes (by default 768 KiB) is applied as several transactions.
-Keys that had a lease when the file was written, such as locks, are skipped, because they would never expire.`,
+Keys that had a lease when the file was written, such as locks, are skipped, because they would never expire.
+
+Values are stored as they are written, so 1.10 stays 1.10. Unknown fields of an entry are ignored. In JSON Lines, either all
+lines are entries, or all are mappings. With --flatten, "db: {hosts: [a, b]}" becomes the keys db/hosts/0 and db/hosts/1, and
+an empty list or mapping is stored as [] or {}.
+
+The output of "get -w json" must keep its base64, so a file that a script has decoded is rejected. The command warns if such
+a file has only a part of its range, as after --limit.`,
   takesFile: true,
   flags: {
     prefix: text('a prefix to put before each key', ''),
