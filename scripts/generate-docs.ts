@@ -10,7 +10,7 @@ import { bitnamiValuesPage } from './bitnami-values-page.ts'
 import { bitnamiVariablesPage } from './bitnami-variables-page.ts'
 import { clientApiPage } from './client-api-page.ts'
 import { dataDirectoryPage } from './data-directory-page.ts'
-import { withDoctorTable } from './doctor-table.ts'
+import { doctorPage } from './doctor-page.ts'
 import { errorsPage } from './errors-page.ts'
 import { withExitCodes } from './exit-codes-table.ts'
 import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
@@ -31,8 +31,7 @@ writeFileSync(new URL('errors.md', reference), errorsPage())
 writeFileSync(new URL('ignored.md', reference), ignoredPage())
 writeFileSync(new URL('bitnami-values.md', reference), bitnamiValuesPage())
 writeFileSync(new URL('programs.md', reference), await programsPage())
-const keelsonctlPage = new URL('../guides/keelsonctl.md', reference)
-writeFileSync(keelsonctlPage, withDoctorTable(readFileSync(keelsonctlPage, 'utf8')))
+writeFileSync(new URL('doctor.md', reference), doctorPage())
 writeFileSync(new URL('bitnami-variables.md', reference), bitnamiVariablesPage())
 writeFileSync(new URL('data-directory.md', reference), dataDirectoryPage())
 const operationsPage = new URL('../guides/operations.md', reference)

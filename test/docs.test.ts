@@ -9,7 +9,7 @@ import { bitnamiValuesPage } from '../scripts/bitnami-values-page.ts'
 import { bitnamiVariablesPage } from '../scripts/bitnami-variables-page.ts'
 import { clientApiPage } from '../scripts/client-api-page.ts'
 import { dataDirectoryPage } from '../scripts/data-directory-page.ts'
-import { withDoctorTable } from '../scripts/doctor-table.ts'
+import { doctorPage } from '../scripts/doctor-page.ts'
 import { errorsPage } from '../scripts/errors-page.ts'
 import { withExitCodes } from '../scripts/exit-codes-table.ts'
 import { ignoredPage } from '../scripts/ignored-page.ts'
@@ -295,9 +295,8 @@ test('docs/reference/errors.md is up to date (npm run generate -- docs)', () => 
   assert.equal(read('docs/reference/errors.md'), errorsPage())
 })
 
-test("the table of doctor's checks is up to date (npm run generate -- docs)", () => {
-  const page = read('docs/guides/keelsonctl.md')
-  assert.equal(page, withDoctorTable(page))
+test('docs/reference/doctor.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/doctor.md'), doctorPage())
 })
 
 test('the manual lists every condition of a member, with its permits', () => {
