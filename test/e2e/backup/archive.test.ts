@@ -1,4 +1,4 @@
-/** The `archive` commands: the backup guide against a real etcd, S3, and bad input. */
+/** The `archive` commands: the guides against a real etcd, S3, and bad input. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -23,6 +23,12 @@ import { runInProcess } from '../cli/in-process.ts'
 
 const run = promisify(execFile)
 type Environment = Readonly<Record<string, string>>
+
+function readShellBlocks(page: string, heading: string): string[] {
+  const guide = readFileSync(new URL(`../../../docs/guides/${page}`, import.meta.url), 'utf8')
+  const section = guide.split(/^## /m).find((text) => text.startsWith(`${heading}\n`)) ?? assert.fail(heading)
+  return [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, text = '']) => text)
+}
 
 /** Starts `keelsonctl` with arguments that include `--listen-metrics`. */
 async function spawnArchiver(t: TestContext, args: readonly string[], cwd: string, env: Environment) {
@@ -57,13 +63,13 @@ async function spawnArchiver(t: TestContext, args: readonly string[], cwd: strin
   }
 }
 
-test('the commands of the point-in-time guide undo a deletion in etcd, and etcd starts from the snapshot', {
+test('the commands of the guides undo a deletion in etcd, and etcd starts from the snapshot', {
   skip: etcdMissing() ?? false,
 }, async (t) => {
-  const guide = readFileSync(new URL('../../../docs/guides/backup.md', import.meta.url), 'utf8')
-  const section = guide.split(/^## /m).find((text) => text.startsWith('Point-in-time recovery\n')) ?? assert.fail()
-  const blocks = [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
-  const [start = '', find = '', undo = '', restore = ''] = blocks
+  const [start = ''] = readShellBlocks('backup.md', 'Continuous archive')
+  const [freeSpace = ''] = readShellBlocks('backup.md', 'Retention')
+  const [find = '', undo = ''] = readShellBlocks('undo.md', 'Revert from the archive')
+  const [restore = ''] = readShellBlocks('restore.md', 'Restore to a point in time')
   const cwd = testDirectory(t)
   await using etcd = await EtcdProcess.start(join(cwd, 'source'), [...(await etcdUrls()), '--bcrypt-cost=4'])
   const options = { credentials: { user: 'root', password: 'secret' }, dialTimeoutMs: 30_000, requestTimeoutMs: 30_000 }
@@ -100,7 +106,7 @@ test('the commands of the point-in-time guide undo a deletion in etcd, and etcd 
     const variables = { ...env, BEFORE: before, REVISION: String(wanted.revision) }
     return (await run('bash', ['-ec', shell], { cwd, env: variables })).stdout
   }
-  assert.match(await runShell(blocks.at(-1) ?? ''), /^Generation 2 begins at revision .*No generation has expired/s)
+  assert.match(await runShell(freeSpace), /^Generation 2 begins at revision .*No generation has expired/s)
   await archiver.stop()
 
   const deletions = (await runShell(find)).split('\n').filter((line) => line.includes('\t'))

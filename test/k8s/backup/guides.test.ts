@@ -1,6 +1,6 @@
 /**
- * Runs every command of the backup, restore and staging guides in a terminal, on one release with a local S3 service. Only the example
- * values in `examples` are replaced. Between the sections, the test plays the application.
+ * Runs the commands for Kubernetes in the backup, undo and restore guides in a terminal, on one release with a local S3 service. Only the
+ * example values in `examples` are replaced. Between the sections, the test plays the application.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -107,15 +107,16 @@ test("the backup guide's commands work as documented", { skip }, async () => {
     `revision ${JSON.parse(await keelsonctl('put /app/order saved -w json')).header.revision}`,
   )
 
-  assert.match(await follow('Back up to a volume'), /Snapshot saved at \/backup\//)
-  assert.match(await follow('Archive every change'), /Archive in file:.*Dry run: 0 to change, 1 unchanged/s)
+  assert.match(await follow('Schedule backups'), /Snapshot saved at \/backup\//)
+  assert.match(await follow('Continuous archive'), /Archive in file:/)
+  assert.match(await follow('Revert from the archive'), /Dry run: 0 to change, 1 unchanged/)
   examples.set('keelson-20261231T120000Z.db.age', find(/^(keelson-\S+) .* encrypted/m, await follow('Back up to S3')))
-  assert.match(await follow('Check that backups work'), /snapshots: ok, last .*archive: ok(.*verified.*Dry run){2}/s)
+  assert.match(await follow('Test a backup'), /snapshots: ok, last .*archive: ok(.*verified.*Dry run){2}/s)
 })
 
 test('the commands of a restore work as documented', { skip }, async () => {
   await keelsonctl('del /app/order')
-  await follow('Bring back one prefix')
+  await follow('Revert from a snapshot')
   assert.equal(await readOrder(), 'saved')
 
   await waitForArchiver()

@@ -13,7 +13,7 @@ const sectionOrder: readonly (readonly [page: string, heading: string])[] = [
   ['kubernetes-certificates.md', 'Turn TLS on or off'],
   ['access.md', 'Turn authentication on'],
   // The backup runs with TLS and a login.
-  ['kubernetes-backup.md', 'Back up to a volume'],
+  ['backup.md', 'Back up to a volume'],
   // The monitors scrape a release with TLS.
   ['monitoring.md', 'On Kubernetes'],
   // A load balancer needs TLS and authentication.
@@ -60,8 +60,17 @@ export function readmeKubernetesCommands(): string[] {
 
 type GuideStep = { readonly command: string } | { readonly yaml: string }
 
+/** The steps for Kubernetes in the guides to backups, reverts and restores, which also have steps for servers. */
 export function backupGuideSections(): Map<string, GuideStep[]> {
-  return guideSections('kubernetes-backup.md')
+  const usesKubernetes = (step: GuideStep): boolean => 'command' in step && /^(helm|kubectl) /.test(step.command)
+  // Where a command of a server continues on a second line, that line is indented.
+  const usesServers = (step: GuideStep): boolean => 'command' in step && /^(keelson| )/.test(step.command)
+  const sections = [...guideSections('backup.md', 'undo.md', 'restore.md')]
+  return new Map(
+    sections
+      .filter(([, steps]) => steps.some(usesKubernetes))
+      .map(([heading, steps]) => [heading, steps.filter((step) => !usesServers(step))]),
+  )
 }
 
 /** The commands and the files of values in these guides, by heading. */
