@@ -1,7 +1,7 @@
 /**
  * Generates the table of field names that the console uses to display Kubernetes objects:
  *
- *   node scripts/proto/kubernetes-fields.ts ~/go/pkg/mod/k8s.io v0.37.1
+ *   node scripts/proto/kubernetes-fields.ts ~/go/pkg/mod/k8s.io v0.38.0
  *
  * The directory must contain the Go modules `api` and `apimachinery` of that version; `npm run tools -- kubernetes`
  * downloads them. Field numbers and types come from their `.proto` files. Names come from the JSON tags of the Go
