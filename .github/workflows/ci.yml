@@ -22,10 +22,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -40,7 +40,7 @@ jobs:
       stages: ${{ steps.list.outputs.stages }}
       timeout: ${{ env.GROUP == 'nightly' && 240 || 60 }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: list
@@ -66,20 +66,20 @@ jobs:
       XDG_CACHE_HOME: /var/cache
       KEELSON_K8S_BIN: /var/cache/keelson/kubernetes
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # Earlier releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - id: go
-        uses: actions/setup-go@v5
+        uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
       - if: matrix.stage == 'clients'
         uses: dtolnay/rust-toolchain@stable
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # Debian 12 has GCC 12 and Python 3.11. The compilers use Debian's headers and libraries.
@@ -95,7 +95,7 @@ jobs:
           micromamba create -y -q -p /opt/python3 -c conda-forge python=3.15
           ln -s /opt/python3/bin/python3 /usr/local/bin/python3
       - if: matrix.stage == 'client-faults'
-        uses: actions/setup-java@v4
+        uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -104,7 +104,7 @@ jobs:
         with:
           maven-version: 3.10.3
       - id: tools
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v6
         with:
           path: /var/cache/keelson
           key: >-
@@ -115,7 +115,7 @@ jobs:
       - run: .ci/run --install "$STAGE"
       # Saved before the tests run, so that a failed test does not discard the builds.
       - if: steps.tools.outputs.cache-hit != 'true'
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v6
         with:
           path: /var/cache/keelson
           key: ${{ steps.tools.outputs.cache-primary-key }}
