@@ -10,6 +10,6 @@ export const jetcdClassPath = `${jetcdDirectory}:${jetcdDirectory}/*`
 export const pythonDirectory = cacheDirectory('python-drivers', driverFile('requirements.txt'))
 
 /** A release that stays with a member that returns `Unavailable`, and the newest. */
-export const patroniVersions = ['4.0.5', '4.1.6']
+export const patroniVersions = ['4.0.5', '5.0.0']
 /** Holds only Patroni. PostgreSQL, Python and the dependencies are those of `consumers patroni`. */
 export const patroniDirectory = (version: string): string => join(toolCache, `patroni-package-${version}`)
