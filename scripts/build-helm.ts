@@ -14,7 +14,7 @@ const directory = dirname(cachedHelm)
 const temporary = `${directory}.${process.pid}`
 mkdirSync(temporary, { recursive: true })
 console.log(`building helm ${helmVersion} (a few minutes)`)
-if (!goBuild(helmModule, `${temporary}/`, 'helm.sh/helm/v3/cmd/helm')) {
+if (!goBuild(helmModule, `${temporary}/`, 'helm.sh/helm/v4/cmd/helm')) {
   rmSync(temporary, { recursive: true })
   console.error('cannot build helm: it needs Go on the PATH and access to the Go module proxy')
   process.exit(1)

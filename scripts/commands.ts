@@ -64,7 +64,7 @@ const groups: Readonly<Record<string, Group>> = {
       'rpc-suites': ['test/rpc/suites-cli.ts', "build h2spec and grpc-go's interoperability client (needs Go)"],
       consumers: [
         'test/consumers/consumers-cli.ts',
-        'install argocd, compose, grpcurl, helm4, kubeadm, moto, patroni, prometheus, seaweedfs, tooz and vault, or the named ones (needs conda)',
+        'install argocd, compose, grpcurl, kubeadm, moto, oldest-helm, patroni, prometheus, seaweedfs, tooz and vault, or the named ones (needs conda)',
       ],
     },
   },

@@ -169,7 +169,7 @@ export const stages: Readonly<Record<string, Stage>> = {
       ...controlPlane.tools,
       'kubernetes-addons',
       'cert-manager',
-      'consumers argocd helm4 kubeadm moto seaweedfs',
+      'consumers argocd kubeadm moto oldest-helm seaweedfs',
       'release',
       'release 0.8.0',
       'release 0.6.0',

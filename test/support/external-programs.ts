@@ -53,7 +53,8 @@ export const installations = {
   compose: new Installation('compose', ['conda']),
   moto: new Installation('moto', ['pip']),
   grpcurl: new Installation('grpcurl', ['conda']),
-  helm4: new Installation('helm4', ['conda']),
+  /** The oldest release line that the manual allows. */
+  'oldest-helm': new Installation('oldest-helm', ['conda']),
   kubeadm: new Installation('kubeadm', ['conda']),
   prometheus: new Installation('prometheus', ['conda']),
   seaweedfs: new Installation('seaweedfs', ['conda']),

@@ -68,13 +68,10 @@ async function expectHealthy(prometheus: Prometheus, targets: Record<string, num
   assert.deepEqual(await prometheus.targets(), up)
 }
 
+const oldestHelm = installations['oldest-helm']
 const helms = [
-  { version: 3, helm: join(programsFolder(), 'helm'), skip: skipWithoutAddons },
-  {
-    version: 4,
-    helm: installations.helm4.program('helm'),
-    skip: skipWithoutAddons || installations.helm4.testOptions.skip,
-  },
+  { version: '4', helm: join(programsFolder(), 'helm'), skip: skipWithoutAddons },
+  { version: '3.14', helm: oldestHelm.program('helm'), skip: skipWithoutAddons || oldestHelm.testOptions.skip },
 ]
 
 for (const { version, helm, skip } of helms) {
@@ -89,7 +86,7 @@ for (const { version, helm, skip } of helms) {
 
     before(async () => {
       terminal = await Terminal.open(release.plane, home, helm)
-      assert.match(await terminal.run('helm version --short'), RegExp(`^v${version}\\.`))
+      assert.match(await terminal.run('helm version --short'), RegExp(`^v${version}\\b`))
       prometheus = await Prometheus.startStack(release.plane)
       neighbor = await ClientPod.start(release.plane, stack.namespace)
     })

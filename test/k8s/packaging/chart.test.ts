@@ -99,7 +99,8 @@ test('the replica count survives a change of policy, until replicaCount changes'
   await release.upgrade('replicaPolicy=external')
   await release.upgrade('service.annotations.example=two')
   assert.equal(await release.replicas(), 4)
-  await release.upgrade('replicaPolicy=followLive,replicaCount=1')
+  // The manual prescribes this flag for a count that `kubectl scale` has set.
+  await release.upgrade('replicaPolicy=followLive,replicaCount=1', '--force-conflicts')
   assert.equal(await release.replicas(), 1)
   await release.plane.settled(1)
 })

@@ -22,7 +22,7 @@ const valuesFolder = join(root, 'test/helm/values')
 
 /** The Go module that pins Helm's version. */
 export const helmModule = join(root, 'test/k8s/plane/helm')
-export const helmVersion = /helm\.sh\/helm\/v3 (v\S+)/.exec(readFileSync(join(helmModule, 'go.mod'), 'utf8'))?.[1]
+export const helmVersion = /helm\.sh\/helm\/v4 (v\S+)/.exec(readFileSync(join(helmModule, 'go.mod'), 'utf8'))?.[1]
 assert.ok(helmVersion !== undefined, `${helmModule}/go.mod does not require Helm`)
 /** The output path of `npm run tools -- helm`. */
 export const cachedHelm = join(
@@ -42,7 +42,7 @@ export function helmProgram(): string | undefined {
 export const noHelm =
   helmProgram() === undefined ? 'no helm (HELM, PATH): npm run tools -- helm builds it, given Go' : false
 
-/** A Helm built without its version flags assumes a very old Kubernetes version. */
+/** Each Helm release assumes another Kubernetes version. */
 const kubeVersion = '--kube-version=1.31.0'
 
 /**
@@ -86,18 +86,23 @@ export async function lint(valuesFile: string): Promise<string> {
   return helm('lint', '--strict', kubeVersion, `--values=${valuesFile}`, chartFolder)
 }
 
+/** Helm 4 keeps the blank lines at the end of a document, and Helm 3 does not. */
+function splitDocuments(rendered: string): string[] {
+  return rendered.split(/^---\n/m).map((text) => text.replace(/\s+$/, '\n'))
+}
+
 /** Omits the documents that are copies of files: scripts, rules and dashboards. */
 export function golden(rendered: string): string {
   const copied = /\/templates\/(scripts|monitoring\/prometheusrule|monitoring\/dashboard)\.yaml/
-  const documents = rendered.split(/^---\n/m).filter((text) => !copied.test(text))
+  const documents = splitDocuments(rendered).filter((text) => !copied.test(text))
   return documents.join('---\n')
 }
 
 /** Produces manifests for kubectl users, without tests, test scripts, Helm labels or a namespace. */
 export function manifests(rendered: string): string {
-  const documents = rendered
-    .split(/^---\n/m)
-    .filter((text) => text.trim() !== '' && !/helm\.sh\/hook: test|\/templates\/scripts\.yaml/.test(text))
+  const documents = splitDocuments(rendered).filter(
+    (text) => text.trim() !== '' && !/helm\.sh\/hook: test|\/templates\/scripts\.yaml/.test(text),
+  )
   const header = `# The chart helm/keelson for kubectl, made by \`npm run generate -- chart\`; do not edit.
 #
 #   kubectl apply -f keelson.yaml

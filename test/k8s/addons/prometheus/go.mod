@@ -269,11 +269,11 @@ replace (
 	github.com/go-openapi/swag/stringutils => github.com/go-openapi/swag/stringutils v0.27.1
 	github.com/go-openapi/swag/typeutils => github.com/go-openapi/swag/typeutils v0.27.1
 	github.com/go-openapi/swag/yamlutils => github.com/go-openapi/swag/yamlutils v0.27.1
-	github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.0
+	github.com/google/gnostic-models => github.com/google/gnostic-models v0.7.1
 	go.yaml.in/yaml/v3 => go.yaml.in/yaml/v3 v3.0.5
 	golang.org/x/oauth2 => golang.org/x/oauth2 v0.36.0
 	golang.org/x/time => golang.org/x/time v0.15.0
-	google.golang.org/protobuf => google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af
+	google.golang.org/protobuf => google.golang.org/protobuf v1.36.12
 	k8s.io/kube-openapi => k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad
 	k8s.io/utils => k8s.io/utils v0.0.0-20260626114624-be93311217bd
 	sigs.k8s.io/json => sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730
