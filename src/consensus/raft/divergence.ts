@@ -5,6 +5,7 @@
  * copies, and then commits other entries at the same indexes. The follower has applied its own, so it cannot continue.
  */
 import { BrokenInvariant } from '../../base/assert.ts'
+import { divergedMemberAdvice } from '../../rules/divergence-advice.ts'
 import type { Entry, EntryId, Index, Term } from './entry.ts'
 import type { Log } from './log.ts'
 
@@ -12,8 +13,7 @@ export class LogDiverged extends BrokenInvariant {
   constructor(index: Index, ownTerm: Term, leaderTerm: Term) {
     super(
       `this member committed index ${index} in term ${ownTerm}, but the leader has a different entry there, of term ${leaderTerm}. ` +
-        'The members were probably restored from copies of different ages, and this data directory may hold writes that the others lack. ' +
-        'Keep a copy of it, then remove this member from the cluster and add it again with an empty data directory',
+        divergedMemberAdvice,
     )
   }
 }

@@ -43,3 +43,11 @@ test('an unscheduled or missing pod is reported after a delay', () => {
   assert.equal(degradedMessage('_', { podMissingForMs: 1_000 }), '')
   assert.match(degradedMessage('_', { podMissingForMs: 30_000 }), /has not created pod k-0; a ResourceQuota/)
 })
+
+test('the event about a diverged pod warns that the majority may have the older data', () => {
+  const { notices } = plan(draw({ slots: 'LVV', replicas: 3, status: { 2: { phase: 'diverged' } } }))
+  assert.match(
+    notices.find(({ reason }) => reason === 'MemberDiverged')?.message ?? '',
+    /even if its data is older.*kubectl cp.*Only if the majority .* member remove \w+\. See docs\/runbooks\.md#members-have/,
+  )
+})

@@ -1,4 +1,5 @@
 /** Reports why a desired pod is not running, as events on the StatefulSet, where operators look first. */
+import { adviseOnDivergedPod } from '../../../rules/divergence-advice.ts'
 import { type Notice, warning } from '../model/actions.ts'
 import type { ObservedSet } from '../model/observed.ts'
 import { type PodView, podGoneAfterMs } from '../model/pod-state.ts'
@@ -16,7 +17,7 @@ export function podNotices(set: ObservedSet, pods: readonly PodView[]): Notice[]
     }
     if (status?.phase === 'diverged' && member !== undefined) {
       const id = member.id.toString(16)
-      const message = `pod ${name} has committed other writes than the leader, and may hold their only copy. Copy its data directory with kubectl cp, then replace the member: keelsonctl member remove ${id}`
+      const message = `pod ${name} has committed other writes than the leader, and may hold their only copy. ${adviseOnDivergedPod(id)}`
       return [warning('MemberDiverged', id, message)]
     }
     if (status?.phase === 'running' && status.hasLeader === false && status.reason !== '')

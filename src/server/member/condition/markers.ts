@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { errorCode, type Files } from '../../../platform/io/files.ts'
 import { replaceFile } from '../../../platform/io/replace-file.ts'
+import { divergedMemberAdvice } from '../../../rules/divergence-advice.ts'
 import { damageMarkerPath, divergenceMarkerPath, memberNames, stateDirectories } from '../data-files.ts'
 import type { Damage, Divergence, Verdict } from './transitions.ts'
 
@@ -16,12 +17,8 @@ export class HistoryDiverged extends Error {
   override readonly name = 'HistoryDiverged'
 
   constructor({ reason, majority }: Divergence) {
-    const advice =
-      '. The members were probably restored from copies of different ages, and this data directory may hold writes that the others lack. ' +
-      'Keep a copy of it, then remove this member from the cluster and add it again with an empty data directory. ' +
-      'If the others have started without their volumes instead, restart them on their own data, and then this member'
     // Without a majority, the reason is the message of `LogDiverged`, which has this advice.
-    super(majority.length === 0 ? reason : reason + advice)
+    super(majority.length === 0 ? reason : `${reason}. ${divergedMemberAdvice}`)
   }
 }
 
