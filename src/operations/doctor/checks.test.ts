@@ -441,3 +441,13 @@ test('doctor: a stalled disk that has not changed the condition still rules out 
   const evidence = evidenceOf([{ ...a, status, metrics: sick('stalled', 'disk', 0) }, b, c])
   assert.ok(checks.flatMap((check) => check(evidence)).every(({ check }) => check !== 'sick'))
 })
+
+test('doctor: says what a damaged member still does, unless its condition is unknown', () => {
+  const describe = (condition: string): string | undefined => {
+    const metrics = `keelson_state_damaged_count 1\nkeelson_member_condition_info{condition="${condition}"} 1\n`
+    const findings = checks.flatMap((check) => check(evidenceOf([{ ...a, metrics }, b, c])))
+    return findings.find(({ check }) => check === 'damage')?.finding
+  }
+  assert.equal(describe('halted'), 'has a damaged state: it votes, but serves only its status')
+  assert.equal(describe('fromALaterRelease'), 'has a damaged state')
+})

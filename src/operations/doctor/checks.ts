@@ -308,7 +308,8 @@ function defrag({ view: { members } }: Evidence): readonly Finding[] {
     const unused = status.dbSize - status.dbSizeInUse
     if (unused < unusedBytesMin || unused < status.dbSize / 2) return []
     const finding = `${formatBinarySize(unused)} of its ${formatBinarySize(status.dbSize)} on disk is unused`
-    const advice = 'Keelson members reclaim the space automatically; for etcd members, run keelsonctl defrag --rolling'
+    const advice =
+      'Keelson members reclaim the space in the background; if it stays unused, or for etcd members, run keelsonctl defrag --rolling'
     return [memberFinding(check, 'note', member, finding, advice)]
   })
   if (wasteful.length > 0 || reachable.length === 0) return wasteful

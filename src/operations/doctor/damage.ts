@@ -1,5 +1,6 @@
 /** The checks for damaged files, repairs and scrubs. */
 import { formatBinarySize } from '../../base/format-size.ts'
+import { findMemberState } from '../../rules/member-states.ts'
 import { isResponding, type MemberView } from './cluster-view.ts'
 import type { Evidence } from './evidence.ts'
 import { clusterFinding, type Finding, memberFinding } from './finding.ts'
@@ -10,12 +11,6 @@ const overdueHours = 72
 const repairAdvice =
   'a member repairs itself once a healthy leader has a quorum without it, so start all other members; do not restart it, because its state may not open again; if it cannot repair itself, its log says why and what to do'
 const diskAdvice = 'check its disk, and replace the disk if damage recurs'
-const effectByCondition: Readonly<Record<string, string>> = {
-  damaged: ': it votes, and serves what it can verify',
-  halted: ': it votes, but does not serve',
-  haltedAlone: ': it serves only serializable reads',
-  stateless: ' that does not open: it neither votes nor serves',
-}
 
 /** Reports nothing for etcd. */
 export function damage({ view, scrubs, nowMs }: Evidence): readonly Finding[] {
@@ -39,8 +34,9 @@ function assessMember(view: MemberView, nowMs: number): Finding | undefined {
   const isHalted = view.status === undefined && isResponding(view)
   if (isHalted || read('stateDamaged') > 0) {
     const condition = isHalted ? 'halted' : metrics?.samples(checkedMetrics.condition)[0]?.labels['condition']
-    const effect = effectByCondition[condition ?? ''] ?? ''
-    return memberFinding(check, 'critical', member, `has a damaged state${effect}`, repairAdvice)
+    const effect = findMemberState(condition ?? '')?.effect
+    const finding = effect === undefined ? 'has a damaged state' : `has a damaged state: ${effect}`
+    return memberFinding(check, 'critical', member, finding, repairAdvice)
   }
   const hours = hoursSinceScrub(view, nowMs)
   // A state that has just arrived in a snapshot has no scrub yet, and a member that was down needs time for its next one.

@@ -1,5 +1,6 @@
 /** The conditions that a member can be in, and what each permits. Every "may this member ...?" is decided here. */
 import type { Reason } from '../../../rules/errors.ts'
+import type { MemberState } from '../../../rules/member-states.ts'
 
 export interface Permits {
   /** Votes, campaigns, and appends to its log. Once Raft runs, the loop drops that work without it, so only a reopen may restore it. */
@@ -34,23 +35,7 @@ const _ = false
 
 /**
  * The worst condition is first. A member can be in several, and may then do only what all of them permit.
- *
- *   outvoted      a majority agrees on another history
- *   stateless     the state does not open, so nothing shows whether the log is complete
- *   abstaining    the member has not joined Raft, and waits for a majority with its history
- *   halted        damage keeps the member from loading its keys or applying its log
- *   haltedAlone   the same for the only voter, whose clients have no other member
- *   diskFailed    a write or a sync has failed
- *   disputed      a voter has another history, and no majority has decided
- *   damaged       a part of the state cannot be read
- *   suspect       a scrub found another hash than a peer's, or the member has a CORRUPT alarm
- *   uncompared    the member has started, and has not yet compared its history
- *   stalled       the disk does not respond, and the others commit without it
- *   cutOff        the member reaches no leader, and a peer serves
- *   isolated      the member reaches no quorum, and cannot tell whether the others have one
- *   slow          the disk, the links or the CPU are much slower than those of a healthy majority
- *   recovering    the member was stalled, cut off or isolated a moment ago
- *   unconfirmed   no voter differs, but too few could be compared
+ * `memberStates` says what each condition means.
  *
  * `uncompared` and `unconfirmed` send snapshots, because a leader may have no quorum, and so no comparison, until a
  * follower catches up. The five between them say nothing about the data, so they restrict neither Raft nor a repair.
@@ -74,7 +59,7 @@ export const conditionTable = {
   recovering:  { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: _, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
   unconfirmed: { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: _, intact: Y },
   healthy:     { votes: Y, applies: Y, leads: Y, reads: Y, serves: Y, keepsClients: Y, maintains: Y, sendsSnapshot: Y, repairs: Y, intact: Y },
-} as const satisfies Record<string, Row>
+} as const satisfies Record<MemberState, Row>
 
 export type Condition = keyof typeof conditionTable
 

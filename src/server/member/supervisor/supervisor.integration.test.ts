@@ -29,7 +29,11 @@ async function truncatePast(leader: TestHost, index: number): Promise<void> {
 
 async function assertOutvoted(member: TestHost): Promise<void> {
   await until('the member has decided', () => member.failure !== undefined || member.log.includes('applied database'))
-  assert.match(String(member.failure), /HistoryDiverged.*Keep a copy/)
+  assert.match(
+    String(member.failure),
+    /HistoryDiverged.*wins even if its data is older.*Keep a copy.*restore all members.*#members-have-different-data$/,
+  )
+  assert.match(member.log, /condition has changed.*outvoted/)
   await member.stop()
   await assert.rejects(member.spawn(), { name: 'HistoryDiverged' })
 }
@@ -144,7 +148,7 @@ test("a conflict with the leader's log keeps a member down, and so does either m
   const { a } = cluster
   await a.host.recordFailure(new LogDiverged(7, 2, 3))
   await a.stop()
-  await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: /committed index 7/ })
+  await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: /committed index 7.*even if its data is older/ })
   await writeFile(a.path('state/DIVERGED'), '{"reason":"it differs","majority":["1","2"]}\n')
   await assert.rejects(a.spawn(), { name: 'HistoryDiverged', message: /it differs/ })
   await rm(a.path('state/DIVERGED'))
