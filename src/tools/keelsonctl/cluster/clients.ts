@@ -36,7 +36,14 @@ export const clients = command({
   description: `Shows each client's traffic in the last ten seconds, the heaviest client first, with the prefixes that cause its
 requests, bytes and scanned keys, and a hot key if it has one. A client is a user (user:NAME), otherwise a
 certificate (cert:NAME), otherwise an address (address:IP). "clients disconnect <client>" closes a client's connections on all
-members. Most clients reconnect at once, so add --block to stop one. Requires the root role.`,
+members. Most clients reconnect at once, so add --block to stop one. Requires the root role.
+
+WRITES/S counts the requests that change keys or leases, and READS/S counts everything else, including lease renewals
+and watch events. MEAN WAIT is how long the client's requests wait, which includes waiting for a lock. SCANNED/S counts
+the keys that its ranges, range deletes and searches visit: a sorted range with a limit of 1 returns one key, but scans
+them all. MEMORY is what its requests and responses hold now. The prefixes are the five with the largest shares, and a
+hot key has at least a fifth of the client's requests or bytes. Both are estimated from samples. Each member tracks its
+512 heaviest clients, and the figures are summed over all members.`,
   flags: {
     limit: integer('number of clients to show, up to 1000', 20),
     block: duration(
