@@ -107,6 +107,11 @@ tests:
             exp_annotations:
               summary: A member has no leader.
               description: 'keelson: k-0 has no leader, so its clients cannot write.'
+              remedy: |-
+                1. Run `keelsonctl doctor` with the endpoints of all members. An election needs a majority of the voters.
+                2. If only one member has no leader, repair its network connection to the others.
+                3. If a majority is down, start those members. If a majority runs, check the peer network and look for stalled disks.
+                4. Only if a majority cannot be recovered, follow docs/runbooks.md#quorum-lost-permanently.
               runbook_url: docs/runbooks.md#no-leader
       - alertname: KeelsonMemberAway
         eval_time: 20m
@@ -115,4 +120,9 @@ tests:
             exp_annotations:
               summary: A member has been away for ten of the last twenty minutes.
               description: 'keelson: no other member is connected to member b2 (k-1).'
+              remedy: |-
+                1. Run `keelsonctl doctor`. If it finds a quorum and all members, the fault is between Prometheus and the members.
+                2. If the member has exited, read its last `fatal` log line, and see docs/guides/operations.md#exit-codes. For the event `MemberDiverged`, follow docs/runbooks.md#members-have-different-data.
+                3. If the member runs, check that the others can reach its peer URL. Look for DNS, firewall and TLS errors.
+                4. Fix the cause and start the member, which catches up by itself. If its data is lost, follow docs/runbooks.md#replace-a-member.
               runbook_url: docs/runbooks.md#member-down

@@ -18,8 +18,13 @@ tests:
         exp_alerts:
           - exp_labels: { job: keelson, severity: critical }
             exp_annotations:
-              summary: The cluster may have lost quorum.
+              summary: The cluster may have lost its quorum, because at most half of its members can be scraped.
               description: 'keelson: only 1 members can be scraped, and none confirms a quorum.'
+              remedy: |-
+                1. Run `keelsonctl doctor`. If it finds a quorum and all members, the fault is between Prometheus and the members.
+                2. If the member has exited, read its last `fatal` log line, and see docs/guides/operations.md#exit-codes. For the event `MemberDiverged`, follow docs/runbooks.md#members-have-different-data.
+                3. If the member runs, check that the others can reach its peer URL. Look for DNS, firewall and TLS errors.
+                4. Fix the cause and start the member, which catches up by itself. If its data is lost, follow docs/runbooks.md#replace-a-member.
               runbook_url: docs/runbooks.md#member-down
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -6,9 +6,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
+import { readAlertRules } from '../../scripts/alert-rules.ts'
 import { fullFormOnly } from '../support/full-form.ts'
 import { goToolEnv } from '../support/go-environment.ts'
-import { alertRules, rules } from '../support/monitoring.ts'
+import { rules } from '../support/monitoring.ts'
 import { testDirectory } from '../support/temporary-directory.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -81,12 +82,12 @@ test('every rule that combines the pods of a cluster ignores the same labels of 
 
 test('every alert has a test in which it fires, a summary and a runbook section', () => {
   const situations = testFiles.map((name) => readFileSync(join(folder, name), 'utf8')).join()
-  const rules = alertRules()
+  const rules = readAlertRules()
   assert.ok(rules.length > 25)
   for (const { alert, annotations } of rules) {
     assert.ok(situations.includes(`alertname="${alert}"`), `${alert} fires in no situation of the test`)
-    assert.match(annotations['summary'] ?? '', /^[A-Z].+\.$/, alert)
-    const [file = '', section = ''] = (annotations['runbook_url'] ?? '').split('#')
+    assert.match(annotations.summary, /^[A-Z].+\.$/, alert)
+    const [file = '', section = ''] = annotations.runbook_url.split('#')
     const page = readFileSync(join(root, file), 'utf8')
     const sections = [...page.matchAll(/^#+ (.+)$/gm)].map(([, title = '']) => slugOf(title))
     assert.ok(sections.includes(section), `${alert} points to ${file}#${section}, which is not there`)

@@ -81,3 +81,12 @@ test('runbookBaseUrl makes every runbook URL absolute, and may be missing from r
   assert.deepEqual(await urls('https://git.example/main/'), expected)
   await assert.rejects(urls('git.example'), /runbookBaseUrl.*pattern/s)
 })
+
+test('runbookBaseUrl also makes the links in the remedies absolute', { skip }, async () => {
+  const listLinks = (all: readonly Rule[]) =>
+    all.flatMap(({ annotations }) => annotations?.['remedy']?.match(/\S*docs\/\S+/g) ?? [])
+  const expected = listLinks(rules()).map((path) => `https://git.example/main/${path}`)
+  assert.ok(expected.length > 20)
+  const base = 'metrics.prometheusRule.runbookBaseUrl=https://git.example/main/'
+  assert.deepEqual(listLinks(await render('backup.archive.enabled=true', base)), expected)
+})

@@ -56,10 +56,6 @@ export function rules(): readonly Rule[] {
   return file.groups.flatMap((group) => group.rules)
 }
 
-export function alertRules(): { readonly alert: string; readonly annotations: Readonly<Record<string, string>> }[] {
-  return rules().flatMap(({ alert, annotations = {} }) => (alert === undefined ? [] : [{ alert, annotations }]))
-}
-
 export function dashboard(): Dashboard {
   return JSON.parse(readFileSync(join(root, 'deploy/grafana/keelson.json'), 'utf8')) as Dashboard
 }

@@ -64,6 +64,7 @@ The selectors stay unchanged if the user's own scrape configuration names the jo
 {{- end -}}
 {{- with and $rule.alert $values.metrics.prometheusRule.runbookBaseUrl -}}
 {{- $_ := set $rule.annotations "runbook_url" (printf "%s/%s" (trimSuffix "/" .) $rule.annotations.runbook_url) -}}
+{{- $_ := set $rule.annotations "remedy" (replace " docs/" (printf " %s/docs/" (trimSuffix "/" .)) $rule.annotations.remedy) -}}
 {{- end -}}
 {{- end -}}
 {{- if not (and $knowsJobs (get $isUnused $group.name)) }}{{ $groups = append $groups $group }}{{ end -}}
