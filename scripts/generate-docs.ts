@@ -5,6 +5,7 @@ import { configurationPage } from '../src/server/config/configuration-page.ts'
 import { referencePage } from '../src/tools/keelsonctl/help/reference-page.ts'
 import { program } from '../src/tools/keelsonctl/program.ts'
 import { loadCommands } from '../src/tools/keelsonctl/shared/lazy-program.ts'
+import { withAlertSections } from './alert-sections.ts'
 import { benchmarkPage } from './benchmark-page.ts'
 import { bitnamiValuesPage } from './bitnami-values-page.ts'
 import { bitnamiVariablesPage } from './bitnami-variables-page.ts'
@@ -17,6 +18,7 @@ import { dashboardPath, dashboardText } from './grafana/write-dashboard.ts'
 import { ignoredPage } from './ignored-page.ts'
 import { inputLimitsPage } from './input-limits-page.ts'
 import { kubernetesPage } from './kubernetes-page.ts'
+import { memberStatesPage } from './member-states-page.ts'
 import { programsPage } from './programs-page.ts'
 
 const reference = new URL('../docs/reference/', import.meta.url)
@@ -36,5 +38,8 @@ writeFileSync(new URL('bitnami-variables.md', reference), bitnamiVariablesPage()
 writeFileSync(new URL('data-directory.md', reference), dataDirectoryPage())
 const operationsPage = new URL('../guides/operations.md', reference)
 writeFileSync(operationsPage, withExitCodes(readFileSync(operationsPage, 'utf8')))
+writeFileSync(new URL('member-states.md', reference), memberStatesPage())
+const runbooksPage = new URL('../runbooks.md', reference)
+writeFileSync(runbooksPage, withAlertSections(readFileSync(runbooksPage, 'utf8')))
 writeFileSync(metricsPagePath, metricsPage())
 writeFileSync(dashboardPath, dashboardText())

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
+import { withAlertSections } from '../scripts/alert-sections.ts'
 import { bitnamiValuesPage } from '../scripts/bitnami-values-page.ts'
 import { bitnamiVariablesPage } from '../scripts/bitnami-variables-page.ts'
 import { clientApiPage } from '../scripts/client-api-page.ts'
@@ -15,9 +16,9 @@ import { withExitCodes } from '../scripts/exit-codes-table.ts'
 import { ignoredPage } from '../scripts/ignored-page.ts'
 import { inputLimitsPage } from '../scripts/input-limits-page.ts'
 import { kubernetesPage } from '../scripts/kubernetes-page.ts'
+import { memberStatesPage } from '../scripts/member-states-page.ts'
 import { programsPage } from '../scripts/programs-page.ts'
 import { startupExitCodes } from '../src/rules/exit-codes.ts'
-import { conditionTable } from '../src/server/member/condition/permits.ts'
 import { kubernetesGuideCommands } from './support/kubernetes/guide-commands.ts'
 import { releases } from './support/releases.ts'
 
@@ -173,20 +174,9 @@ test('the index links to every page of the manual', () => {
   )
 })
 
-test('every alert links to a runbook that names it', () => {
-  const runbooks = read('docs/runbooks.md').split(/^## /m)
-  const alerts = read('deploy/prometheus/keelson.rules.yaml')
-    .split(/- alert: /)
-    .slice(1)
-  assert.ok(alerts.length > 25)
-  for (const rule of alerts) {
-    const [alert] = rule.split('\n')
-    // A second severity of an alert shares the annotations of the first.
-    if (/annotations: \*/.test(rule)) continue
-    const anchor = /runbook_url: docs\/runbooks\.md#(\S+)/.exec(rule)?.[1]
-    const runbook = runbooks.find((text) => text.toLowerCase().replaceAll(' ', '-').startsWith(`${anchor}\n`))
-    assert.ok(runbook?.includes(`\`${alert}\``), `${alert} links to ${anchor}`)
-  }
+test('the alerts in docs/runbooks.md are up to date (npm run generate -- docs)', () => {
+  const page = read('docs/runbooks.md')
+  assert.equal(page, withAlertSections(page))
 })
 
 test('every npm script that a page names exists', () => {
@@ -299,9 +289,6 @@ test('docs/reference/doctor.md is up to date (npm run generate -- docs)', () => 
   assert.equal(read('docs/reference/doctor.md'), doctorPage())
 })
 
-test('the manual lists every condition of a member, with its permits', () => {
-  const rows = read('docs/guides/sick-member.md').matchAll(/^\| `(\w+)` \|[^|]+\| (\w+) \| ([^|]+) \|/gm)
-  const listed = [...rows].map(([, name, votes, leads]) => [name, votes === 'Yes', leads === 'Yes'])
-  const permitted = Object.entries(conditionTable).map(([name, { votes, leads }]) => [name, votes, leads])
-  assert.deepEqual(listed.slice(1).sort(), permitted.filter(([name]) => name !== 'healthy').sort())
+test('docs/reference/member-states.md is up to date (npm run generate -- docs)', () => {
+  assert.equal(read('docs/reference/member-states.md'), memberStatesPage())
 })

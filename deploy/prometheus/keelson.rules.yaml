@@ -200,7 +200,7 @@ groups:
             1. Rule out a heavy client with `keelsonctl doctor`, above all if every member's disk is slow.
             2. A leader whose disk is much slower than its peers' disks transfers the leadership by itself. Run `keelsonctl move-leader` only if `doctor` advises it, because a move to an equally slow member gains nothing.
             3. Move other workloads off the disk, and check the volume's IOPS limit. If `keelson_rocksdb_pending_compaction_bytes` keeps growing, the disk cannot sustain the write throughput.
-            4. Use a faster disk. On servers, you can follow docs/runbooks.md#move-the-raft-log-to-another-disk. On Kubernetes, move to another storage class: see docs/guides/capacity.md#grow-a-volume.
+            4. Use a faster disk. On servers, you can follow docs/runbooks.md#move-the-raft-log-to-another-disk. On Kubernetes, see docs/guides/capacity.md#change-the-storage-class.
           runbook_url: docs/runbooks.md#slow-disk
       - alert: etcdHighFsyncDurations
         expr: instance:etcd_disk_wal_fsync_duration_seconds:p99_5m{job=~".*keelson.*"} > 1
@@ -233,7 +233,8 @@ groups:
           remedy: &quota-nearly-full |-
             1. Find the largest prefixes with `keelsonctl weigh /`, and delete the keys that you do not need.
             2. Deletes free no space until they are compacted, so run `keelsonctl compaction REVISION` with the revision from `keelsonctl endpoint status -w json`. A compaction cannot be undone, so save a snapshot first if you may need the history.
-            3. To keep the data instead, raise the quota. To prevent a recurrence, set `--compact-to-fit=always` (Beta). For both, see docs/guides/capacity.md#space-quota.
+            3. To keep the data instead, raise the quota: see docs/guides/capacity.md#space-quota.
+            4. To prevent a recurrence, see docs/guides/capacity.md#compact-to-fit (Beta).
           runbook_url: docs/runbooks.md#quota-nearly-full
       - alert: KeelsonHistoryCanStopWrites
         expr: >-
@@ -249,7 +250,7 @@ groups:
           remedy: |-
             1. Run `keelsonctl weigh /`, which shows how much of each prefix is history. If the current values take the space instead, follow docs/runbooks.md#quota-nearly-full.
             2. If you may need the oldest revisions, start an archive or save a snapshot, because a compaction cannot be undone.
-            3. Restart one member at a time with `KEELSON_COMPACT_TO_FIT=always` (Beta), or upgrade the chart with `--set compactToFit=always`. Do not also pass the flag `--compact-to-fit`, because a member does not start with both. See docs/guides/capacity.md#compaction.
+            3. Restart one member at a time with `KEELSON_COMPACT_TO_FIT=always` (Beta), or upgrade the chart with `--set compactToFit=always`. Do not also pass the flag `--compact-to-fit`, because a member does not start with both. See docs/guides/capacity.md#compact-to-fit.
             4. Check that `keelson_compact_to_fit_enabled_count` is 1 on all members. An existing NOSPACE alarm clears a few seconds after the first compaction.
           runbook_url: docs/runbooks.md#history-can-stop-writes
       # All members report the same usage, so each prefix fires once for each of its limits.
@@ -512,7 +513,7 @@ groups:
           description: '{{ $labels.job }}: {{ $labels.file }} on {{ or $labels.pod $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           remedy: |-
             1. Renew the certificate in the alert's label `file`. Members reload it without a restart: see docs/guides/security.md#rotating-certificates.
-            2. If the controller or cert-manager should have renewed it, read that program's log. Some issuers do not renew the peer certificate, because it reuses its key: see docs/guides/kubernetes-certificates.md.
+            2. If the controller or cert-manager should have renewed it, read that program's log. Some issuers do not renew the peer certificate, because it reuses its key: see docs/guides/kubernetes-certificates.md#issuers-that-refuse-a-reused-key.
             3. Confirm that `keelson_tls_certificate_not_after_seconds` has increased.
           runbook_url: docs/runbooks.md#certificate-expiring
       - alert: KeelsonTlsFilesUnusable
@@ -807,7 +808,7 @@ groups:
 
             1. Run `kubectl keelson doctor`, which names the Secret or the Certificate, and the remedy.
             2. To bring back a lost CA (`AuthorityNotKept`), copy `data` from your saved copy of its Secret into the live Secret with `kubectl edit`. `kubectl create` fails, because the Secret already exists again, with a new CA.
-            3. Without a saved copy, finish the replacement of the CA: see docs/guides/kubernetes-certificates.md.
+            3. Without a saved copy, finish the replacement of the CA: see docs/guides/kubernetes-certificates.md#replace-a-ca or docs/guides/kubernetes-certificates.md#replace-a-ca-under-cert-manager.
           runbook_url: docs/runbooks.md#certificates-not-synced
       - alert: KeelsonVolumesNotSynced
         expr: >-
@@ -822,7 +823,7 @@ groups:
           description: '{{ $labels.job }}: the condition VolumesSynced names the claim and the cause.'
           remedy: |-
             1. Read the cause and the remedy in the event `VolumeChangeBlocked`, or in the condition `VolumesSynced` of `kubectl keelson k8s status`. Restart pods only one at a time.
-            2. If the driver expands only detached volumes, scale to 0, wait until `kubectl get pv` shows the new size, and scale back. To avoid this outage, move to another storage class instead: see docs/guides/capacity.md#grow-a-volume.
+            2. If the driver expands only detached volumes, scale to 0, wait until `kubectl get pv` shows the new size, and scale back. To avoid this outage, see docs/guides/capacity.md#change-the-storage-class.
           runbook_url: docs/runbooks.md#volume-does-not-grow
       - alert: KeelsonRestoreBlocked
         expr: >-
@@ -949,7 +950,7 @@ groups:
 
             1. Run `keelsonctl replica status`, which shows the lag, the time of the last contact, the leader's error and the remedy.
             2. Fix the cause soon. Copying resumes by itself unless the source has compacted the missing revisions, and a Kubernetes API server compacts within minutes.
-            3. Before you conclude that the source is lost, check it from its clients' side, because it may still serve them while only the standby is cut off. If the source is permanently lost, promote the standby with `keelsonctl replica promote --source-lost`: see docs/guides/standby.md.
+            3. Before you conclude that the source is lost, check it from its clients' side, because it may still serve them while only the standby is cut off. If the source is permanently lost, promote the standby with `keelsonctl replica promote --source-lost`: see docs/guides/standby.md#after-a-disaster.
           runbook_url: docs/runbooks.md#replica-behind
       - alert: KeelsonReplicaDiverged
         expr: >-

@@ -239,6 +239,7 @@ export const rows: readonly Row[] = [
     tests: ['src/server/member/condition/way-out', 'test/e2e/recovery/lost-disk'],
     kubernetes: ['backup/chart-latest'],
   },
+  { paths: guides('monitoring.md'), kubernetes: ['monitoring/', 'packaging/guide'] },
   { paths: guides('client.md'), tests: below('test/e2e/client', 'client-guide', 'test-server') },
   { paths: guides('capacity.'), tests: ['src/server/member/space/fit-plan'] },
   { paths: guides('install.md'), tests: ['test/deploy/image', 'test/e2e/packaging/package-systemd.long.test.ts'] },
