@@ -8,12 +8,12 @@ export type Effect = 'No' | 'Maybe' | 'Yes'
 export type Note = readonly [effect: Effect, causes: string, remedy: string]
 
 const runbook = (title: string): string => `[${title}](../runbooks.md#${title.toLowerCase().replaceAll(' ', '-')})`
-const retrySafely = '[Retry safely](../concepts.md#a-write-that-times-out)'
+const retrySafely = '[Retry safely](../guarantees.md#a-write-that-times-out)'
 const atSource = 'Make the change at the source'
 const replicaStatus = 'Run `keelsonctl replica status`'
 const raiseRequestLimit =
   'Split the value. Or raise `--max-request-bytes` on all members, and the limit of the client: etcdctl and keelsonctl have the same flag'
-const downgrade = 'A [rollback](../guides/upgrade.md#going-back) needs no downgrade'
+const downgrade = 'A [rollback](../guides/upgrade.md#roll-back) needs no downgrade'
 
 // biome-ignore format: one row for each error
 const availability = {
@@ -48,7 +48,7 @@ const space = {
   QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
   QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/access.md#write-rate)', 'Retry after a pause, or raise the rate'],
   RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', raiseRequestLimit],
-  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](../guides/operations.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history. A limit does not help with a filter, or a sort by another field than the key: narrow the range instead'],
+  RangeTooLargeForMemory: ['No', "The range's keys do not fit the member's [memory](../guides/capacity.md#memory). The message continues if history holds the missing memory", 'Read in pages, delete in smaller ranges, or compact that history. A limit does not help with a filter, or a sort by another field than the key: narrow the range instead'],
   ResponseTooLargeForMemory: ['Yes', 'The data grew after the write was checked', 'Do not repeat the write. Read the keys in pages'],
   EventsTooLargeForMemory: ['No', "One revision's events do not fit the member's memory", 'Watch with fragments, or without previous values'],
   CompactBeforeDeleting: ['No', 'The history of deleted keys would exceed the memory budget', runbook('Memory nearly full')],
@@ -81,7 +81,7 @@ const access = {
   InvalidAuthToken: ['No', "The token has expired, or the user's password has changed", 'Log in again. Most clients do that by themselves'],
   AuthOldRevision: ['No', 'Users or roles have changed since the login, or during the request', 'Retry. With a password, log in again first'],
   UserEmpty: ['No', 'Authentication is enabled, and the request has no token or client certificate. Or a new user has no name', 'Log in, or give a name'],
-  PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](../guides/security.md#access-by-endpoint)'],
+  PermissionDenied: ['No', "No role of the user covers the keys, or the call needs the root role", 'See [who may call each method](access-by-endpoint.md)'],
   AccessChanged: ['No', 'Authentication was enabled, or the user of a stream has a new password or has lost a permission', 'Log in, and open the stream again'],
   AuthNotEnabled: ['No', 'A client logs in although authentication is disabled', 'Continue without a login'],
   VerifyOnly: ['No', 'This member has only the public key for JWTs', 'Log in at a member that has the private key'],
@@ -115,13 +115,13 @@ const administration = {
   MemberNotLearner: ['No', 'The member is a voter already', 'None'],
   LearnerNotReady: ['No', 'The learner has not caught up', `Retry later. ${runbook('Member behind')}`],
   TooManyLearners: ['No', 'The cluster has `--max-learners` learners', 'Promote or remove one'],
-  RegionChangeRefused: ['No', 'The rest of the message gives the reason', 'See [Changing regions and members](../guides/multi-region.md#changing-regions-and-members)'],
+  RegionChangeRefused: ['No', 'The rest of the message gives the reason', 'See [Changing regions and members](../guides/experimental.md#changing-regions-and-members)'],
   NotLeader: ['No', 'Only the leader serves the call', 'Send it to the leader'],
   BadLeaderTransferee: ['No', 'The target is a learner, or not a member', 'Choose a voter'],
   LeaderTransferTimeout: ['Maybe', 'The target did not catch up or win in time', 'See who leads with `keelsonctl endpoint status`, and retry'],
   UnknownMethod: ['No', 'The request has an action that this member does not know', 'Correct the request, or upgrade the member'],
   TooManyBlockedClients: ['No', 'The list of blocks is full', 'Lift a block'],
-  InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/access.md#set-a-quota)'],
+  InvalidQuota: ['No', 'The rest of the message names the value', 'See [Set a quota](../guides/access.md#quotas-by-prefix)'],
   QuotaNotFound: ['No', 'The prefix has no quota', 'See `keelsonctl quota list`'],
   TooManyQuotas: ['No', 'The list of quotas is full', 'Remove one'],
   QuotasNotSupported: ['No', 'A member has been down since the cluster was created or upgraded', 'Start it'],

@@ -1,4 +1,4 @@
-/** The examples' history must fit their resources, by the formulas and under the load in docs/guides/install.md#sizing. */
+/** The examples' history must fit their resources, by the formulas and under the load in docs/guides/capacity.md#size-a-member. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -9,7 +9,7 @@ resources:
 topologySpread:
   host: DoNotSchedule
 tls:
-  # The release has its own CAs. A shared issuer could sign a login for root: see docs/guides/kubernetes-production.md#your-organizations-issuer
-  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-production.md#issuers-that-refuse-a-reused-key
+  # The release has its own CAs. A shared issuer could sign a login for root: see docs/guides/kubernetes-certificates.md#your-organizations-issuer
+  # If your issuerRef refuses to sign a key twice, as Venafi can, see docs/guides/kubernetes-certificates.md#issuers-that-refuse-a-reused-key
   peer: { mode: certManager }
   client: { mode: certManager, requireCertificate: true }

@@ -1,4 +1,4 @@
-# One key space across three regions (docs/guides/multi-region.md): one release per region, all in one namespace.
+# One key space across three regions (docs/guides/experimental.md#c-raft): one release per region, all in one namespace.
 #
 #   for region in east west south; do
 #     helm install keelson-$region helm/keelson -f helm/keelson/examples/regions.yaml \

@@ -115,14 +115,14 @@ each one that affects data, placement, access or resources, and ignores the rest
 {{- $problems = append $problems (printf "image.tag %s: use a version of Keelson, or '' for the chart's version" $values.image.tag) -}}
 {{- end -}}
 {{- with $problems -}}
-{{- fail (printf "replace these values of Bitnami's etcd chart (see docs/guides/migration.md#values):\n- %s" (join "\n- " .)) -}}
+{{- fail (printf "replace these values of Bitnami's etcd chart (see docs/reference/bitnami-values.md):\n- %s" (join "\n- " .)) -}}
 {{- end -}}
 {{- end }}
 
 {{/* Rejects an upgrade that swaps Bitnami's chart for this one without a migration. Helm would delete etcd and start an empty store. */}}
 {{- define "keelson.checkBitnamiRelease" -}}
 {{- $name := include "keelson.fullname" . -}}
-{{- $guide := "See docs/guides/migration.md#moving-from-bitnamis-chart" -}}
+{{- $guide := "See docs/guides/migration-bitnami.md" -}}
 {{- if not (lookup "v1" "Service" .Release.Namespace (include "keelson.peersName" .)) -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- $annotations := default dict .metadata.annotations -}}

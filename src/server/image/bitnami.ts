@@ -17,7 +17,7 @@ const chartAdvice = "Keelson's own chart manages the members: see docs/guides/mi
 /** The variables that have no effect, each with the reason or the alternative. */
 export const ignoredVariables: Readonly<Record<string, string>> = {
   ETCD_DISASTER_RECOVERY:
-    'a member never replaces its data with an older snapshot: see docs/guides/backup.md#recovering-a-data-directory',
+    'a member never replaces its data with an older snapshot: see docs/guides/restore.md#recover-a-data-directory',
   ETCD_SNAPSHOTS_DIR: backupAdvice,
   ETCD_SNAPSHOT_HISTORY_LIMIT: backupAdvice,
   ETCD_ON_K8S: chartAdvice,

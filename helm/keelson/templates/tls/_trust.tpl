@@ -46,7 +46,7 @@ secret: { secretName: {{ include "keelson.tlsSecret" . }}{{ if .isOptional }}, o
 {{- with $cas := include "keelson.trustedCas" $of -}}
 {{- $value := printf "tls.%s.trustedCas" $side -}}
 {{- if eq (include "keelson.tlsMode" $of) "auto" -}}
-{{- fail (printf "%s is set, but in the mode auto the controller decides which CAs are trusted: remove the value, and see docs/guides/kubernetes-production.md#replace-a-compromised-ca" $value) -}}
+{{- fail (printf "%s is set, but in the mode auto the controller decides which CAs are trusted: remove the value, and see docs/guides/kubernetes-certificates.md#replace-a-ca" $value) -}}
 {{- end -}}
 {{- if or (not (regexMatch $block $cas)) (contains "-----" (regexReplaceAll $block $cas "")) -}}
 {{- fail (printf "%s must hold whole certificates in PEM, and no key: pass the file with --set-file %s=FILE" $value $value) -}}
