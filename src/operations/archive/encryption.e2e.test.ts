@@ -15,7 +15,7 @@ import {
 import { testDirectory } from '../../../test/support/temporary-directory.ts'
 import { TestServer } from '../../testing/index.ts'
 import { macStart } from '../backup/age-header.ts'
-import { parseRecipients, readIdentities } from '../backup/age-keys.ts'
+import { parseRecipients, readIdentities, suggestRecipientFlag } from '../backup/age-keys.ts'
 import { segmentName } from './archive.ts'
 import { decrypt, encryptWithLabel, readLabel } from './encryption.ts'
 import { verifyArchive } from './verify.ts'
@@ -195,4 +195,10 @@ test('a mix of post-quantum and classic keys is rejected with the keys to replac
       /incompatible recipients/,
     )
   }
+})
+
+test('the flags that are suggested for an archive with mixed keys are accepted', async () => {
+  const hybrid = await identityToRecipient(await generateHybridIdentity())
+  const lists = suggestRecipientFlag([hybrid, classicTag]).match(/(?<=--recipient )\S+/g) ?? []
+  assert.deepEqual(await Promise.all(lists.map((list) => parseRecipients([list]))), [[hybrid], [classicTag]])
 })

@@ -1,6 +1,7 @@
 /** Decides whether a starting archiver may write to an archive, and where it continues. */
 
 import { defined } from '../../base/assert.ts'
+import { suggestRecipientFlag } from '../backup/age-keys.ts'
 import { placeArchiver, type TakeOver } from '../lineage/ownership.ts'
 import type { Writer } from '../lineage/records.ts'
 import { type Archive, ArchiveDamaged, type Generation, StoreUnavailable } from './archive.ts'
@@ -50,7 +51,7 @@ export async function findOwnBranch(
   const { recipients } = place === 'new branch' ? lastOwner : place
   if (recipients !== undefined && (options.recipients ?? []).length === 0) {
     throw new Error(
-      `${root.location} is encrypted: add --recipient ${recipients.join(',')}, ` +
+      `${root.location} is encrypted: add ${suggestRecipientFlag(recipients)}, ` +
         'or write an unencrypted archive to another location',
     )
   }

@@ -62,6 +62,13 @@ export function isMixed(recipients: readonly string[]): boolean {
   return recipients.some(isPostQuantum) && !recipients.every(isPostQuantum)
 }
 
+/** The flag that encrypts to these recipients again. A mixed list would be rejected, so the user must choose one kind of key. */
+export function suggestRecipientFlag(recipients: readonly string[]): string {
+  if (!isMixed(recipients)) return `--recipient ${recipients.join(',')}`
+  const [postQuantum, classic] = [recipients.filter(isPostQuantum), recipients.filter((key) => !isPostQuantum(key))]
+  return `either ${suggestRecipientFlag(postQuantum)} (post-quantum) or ${suggestRecipientFlag(classic)} (classic)`
+}
+
 /**
  * Reads the private keys from files as `age-keygen` writes them, or from stdin for `-`. Returns
  * undefined if there are no files.
