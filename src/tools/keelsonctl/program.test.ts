@@ -4,8 +4,10 @@ import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { Failure } from '../../platform/command-line/failure.ts'
 import { parseFlags } from '../../platform/command-line/flags.ts'
+import { Code } from '../../rules/errors.ts'
 import { referencePage } from './help/reference-page.ts'
 import { program as lazyProgram } from './program.ts'
+import { rethrowExplorerError } from './shared/explorer.ts'
 import { globalFlags } from './shared/global-flags.ts'
 import { type LazyProgram, listCommandNames, loadCommands } from './shared/lazy-program.ts'
 import { commandHelp, findCommand, formatHelp, optionsHelp, runProgram } from './shared/program.ts'
@@ -106,6 +108,11 @@ for (const [line, only] of [
 test('program: options lists the exit codes in ascending order', () => {
   const [, table = ''] = optionsHelp().split('Exit codes:')
   assert.deepEqual(table.match(/(?<=^ +)\d+/gm)?.map(Number), [0, 1, 2, 3, 4, 5, 128, 130, 143])
+})
+
+test('program: options explains the exit code of a command that the endpoint lacks', () => {
+  assert.throws(() => rethrowExplorerError({ code: Code.Unimplemented }), { code: 4 })
+  assert.match(optionsHelp(), /^ +4 .*does not support the command$/m)
 })
 
 const refusals = [

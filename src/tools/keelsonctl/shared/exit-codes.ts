@@ -11,7 +11,8 @@ const meanings: Readonly<Record<0 | ExitCode | SignalCode, string>> = {
   [ExitCode.BadConnection]:
     "No endpoint, rejected credentials, or a failed 'lease timetolive', 'lease list' or 'lease keep-alive --once'",
   [ExitCode.InvalidInput]: "Invalid input on stdin, or a file that 'import' or 'access' cannot read",
-  [ExitCode.BadFeature]: 'An unknown output format, sort order or consistency level',
+  [ExitCode.BadFeature]:
+    'An unknown output format, sort order or consistency level, or an endpoint that does not support the command',
   [ExitCode.Interrupted]:
     "The server canceled a watch, a snapshot could not be saved, or 'backup' or 'restore' was interrupted",
   [ExitCode.BadArguments]: 'Invalid arguments',
