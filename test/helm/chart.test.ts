@@ -85,7 +85,7 @@ test('invalid values and typos are rejected with their path', { skip }, async ()
     ['commonAnnotations.keelson/paused=yes', 'commonAnnotations contains keelson/paused'],
     ['extraObjects[0].kind=Secret', 'extraObjects[0] is not a Kubernetes object'],
     ['tls.client.extraHosts={store.example.com:2379}', '/tls/client/extraHosts/0'],
-    ['namespaceOverride=other', 'namespaceOverride'],
+    ['namespaceOverride=other', 'namespaceOverride: use a release in that namespace, without namespaceOverride'],
     ['terminationGracePeriodSeconds=30', '/terminationGracePeriodSeconds'],
     ['backup.schedule=daily', '/backup/schedule'],
     ['restore.from=latest', 'has no target to search'],

@@ -85,7 +85,7 @@ rows:
   - paths: [extraEnvVarsCM, extraEnvVarsSecret, envVarsConfigMap]
     use: envFrom, auth and tls
   - paths: [namespaceOverride]
-    use: a release in that namespace
+    use: a release in that namespace, without namespaceOverride
     met: isInThatNamespace
   - paths: [podAffinityPreset]
     use: affinity.podAffinity
