@@ -605,7 +605,7 @@ groups:
 
             1. Read the reason in the log line `the archive has a gap`. `keelsonctl archive list ARCHIVE` shows the period.
             2. If the cluster compacted the revisions before the archiver had read them, keep more history. The history must cover the longest outage of the archiver, and the time that a base snapshot takes to save.
-            3. If the cluster's data differs from the archive's, the cluster was restored or has lost its data. The archived data from before the gap then does not expire by itself: see docs/guides/backup.md#continuous-archive.
+            3. If the cluster's data differs from the archive's, the cluster was restored or has lost its data. The archived data from before the gap then does not expire by itself: see docs/guides/backup.md#retention.
           runbook_url: docs/runbooks.md#archive-gap
       - alert: KeelsonArchiveBaseStale
         expr: keelson_archive_base_age_seconds{job=~".*keelson.*"} > 1.5 * keelson_archive_base_interval_seconds{job=~".*keelson.*"}
@@ -916,7 +916,7 @@ groups:
           summary: At least 50% of the members cannot reach a region.
           description: '{{ $labels.job }}: at least half of the members have no contact with the leader of region {{ $labels.peer_region }}.'
           remedy: |-
-            Run `keelsonctl region list` against a member of the affected region. Then repair the links between the regions, or start enough members to restore that region's majority.
+            Run `keelsonctl region list` against a member of the affected region. Repair the links between the regions, or start enough members to restore that region's majority.
           runbook_url: docs/runbooks.md#region-down
       - alert: KeelsonRegionBehind
         expr: >-
