@@ -112,7 +112,7 @@ export function createReporter(subject: string, { onError }: BackgroundOptions):
 }
 
 /** Calls application code without ever throwing: an exception or rejection is passed to `report`. */
-export function invokeCallback(callback: () => unknown, report: (error: unknown) => void): void {
+function invokeCallback(callback: () => unknown, report: (error: unknown) => void): void {
   new Promise((resolve) => resolve(callback())).catch(report)
 }
 

@@ -56,8 +56,6 @@ export interface DialFailure {
   readonly reason: string
   /** The HTTP status, or 0 if there was no response. */
   readonly status: number
-  /** The connection was refused: the host is up, but no process listens on the address. */
-  readonly connectionRefused: boolean
   /** The code of a system error, such as `ENOTFOUND`. */
   readonly code?: string | undefined
 }
@@ -192,7 +190,7 @@ export class OutgoingStream {
       request = dial()
     } catch (error) {
       // Retry later: a certificate that is unreadable now may be readable after its renewal.
-      this.#scheduleRetry({ reason: describeError(error), status: 0, connectionRefused: false })
+      this.#scheduleRetry({ reason: describeError(error), status: 0 })
       return
     }
     // The DNS lookup has its own timeout. A lookup that times out keeps running, and the next attempt uses its result.
@@ -210,8 +208,7 @@ export class OutgoingStream {
       }),
     )
     request.on('error', (error) => {
-      const code = errorCode(error)
-      const failure = { reason: describeError(error), status: 0, connectionRefused: code === 'ECONNREFUSED', code }
+      const failure = { reason: describeError(error), status: 0, code: errorCode(error) }
       if (this.#state === state) this.#fail(state, failure)
     })
     request.on('response', (response) => this.#onRejected(state, response))
@@ -225,7 +222,7 @@ export class OutgoingStream {
       if (reason === undefined) this.#onUpgraded(state, socket, head)
       else {
         socket.destroy()
-        this.#fail(state, { reason, status: 0, connectionRefused: false })
+        this.#fail(state, { reason, status: 0 })
       }
     })
     request.end()
@@ -244,7 +241,7 @@ export class OutgoingStream {
       const reason = `${status} ${text.slice(0, maxRejectionTextLength).trim()}`
       if (this.#state !== state) return
       if (retryNow) this.#connectAgain(state)
-      else this.#fail(state, { reason, status, connectionRefused: false })
+      else this.#fail(state, { reason, status })
     })
   }
 

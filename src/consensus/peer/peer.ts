@@ -253,8 +253,10 @@ export class Peer {
   }
 
   /** Logs a repeated failure only once, not on every attempt. */
-  #onFailed(kind: StreamKind, { reason, status, connectionRefused, code }: DialFailure): void {
+  #onFailed(kind: StreamKind, { reason, status, code }: DialFailure): void {
     const { log, clock, onRemoved } = this.#options
+    // The host is up, but no process listens on the address.
+    const connectionRefused = code === 'ECONNREFUSED'
     // A process that has not joined yet rejects the ID that it is about to get.
     // The first streams to a peer get a 401, because they are dialed before the peer's challenge is known.
     const mayBeStarting = absenceCodes.has(code) || reason.endsWith(memberMismatch.text) || status === 401
