@@ -112,7 +112,9 @@ export function configurationPage(): string {
     ...bySection,
     `## Feature gates\n\n| Gate | Stage | Default | Effect |\n|---|---|---|---|\n${gates.join('\n')}\n`,
     flagTable('Tuning', tuningFlags),
-    '## Ignored flags\n\nThe flags and feature gates of etcd that have no effect are on [their own page](ignored.md).\n',
+    '## Ignored flags\n',
+    `These etcd flags are accepted and have no effect: ${ignored.map((name) => `\`--${name}\``).join(', ')}.\n`,
+    '[Ignored flags and metrics](ignored.md) describes them, and lists the feature gates without effect.\n',
   ].join('\n')
 }
 
