@@ -151,7 +151,8 @@ test('an invalid key is rejected without printing a private key', async (t) => {
 })
 
 test('a comma separates recipients except in a comment', async (t) => {
-  const [first, second] = [(await createKey(t)).recipient, (await createKey(t)).recipient]
+  const { recipient: first } = await createKey(t)
+  const { recipient: second } = await createKey(t)
   assert.deepEqual(await parseRecipients([`\ufeff# Former key,${second}\r\n${first}\r\n`]), [first])
   assert.deepEqual(
     await parseRecipients([`${first},# Operations, second key\n${second}, ${first}`]),

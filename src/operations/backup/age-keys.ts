@@ -36,7 +36,7 @@ export async function parseRecipients(given: readonly string[]): Promise<string[
     }
   }
   if (isMixed(recipients)) {
-    const classic = recipients.filter((recipient) => !isPostQuantum(recipient))
+    const classic = recipients.filter(isClassic)
     throw badArguments(
       'no backup is saved, because --recipient mixes post-quantum and classic keys, which gives no post-quantum protection: ' +
         `remove ${classic.join(', ')}, or replace each with a key from 'age-keygen -pq'. ` +
@@ -57,15 +57,20 @@ function isPostQuantum(recipient: string): boolean {
   return /^age1(tag)?pq1/.test(recipient)
 }
 
+function isClassic(recipient: string): boolean {
+  return !isPostQuantum(recipient)
+}
+
 /** True if the list has post-quantum and classic keys. age decrypts a file for such a list, but does not encrypt one. */
 export function isMixed(recipients: readonly string[]): boolean {
-  return recipients.some(isPostQuantum) && !recipients.every(isPostQuantum)
+  return recipients.some(isPostQuantum) && recipients.some(isClassic)
 }
 
 /** The flag that encrypts to these recipients again. A mixed list would be rejected, so the user must choose one kind of key. */
 export function suggestRecipientFlag(recipients: readonly string[]): string {
   if (!isMixed(recipients)) return `--recipient ${recipients.join(',')}`
-  const [postQuantum, classic] = [recipients.filter(isPostQuantum), recipients.filter((key) => !isPostQuantum(key))]
+  const postQuantum = recipients.filter(isPostQuantum)
+  const classic = recipients.filter(isClassic)
   return `either ${suggestRecipientFlag(postQuantum)} (post-quantum) or ${suggestRecipientFlag(classic)} (classic)`
 }
 
