@@ -20,7 +20,7 @@ export const fieldTable = {
     certificate: 'true if the user has no password, and logs in with a client certificate',
     roles: 'a list of role names',
     permissions,
-    absent: 'true deletes the user, whoever has created it, and overrides the other fields',
+    absent: 'true deletes the user, even one created by hand, and overrides the other fields',
   },
   'a role': { permissions },
   'a permission': {
