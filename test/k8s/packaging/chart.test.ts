@@ -94,6 +94,16 @@ test('helm upgrade keeps a replica count set by kubectl scale', { skip }, async 
   assert.deepEqual(await secret('keelson-peer-tls'), before)
 })
 
+test('a rollback changes a count set by kubectl scale only with --force-conflicts', { skip: skipLong }, async () => {
+  const { plane } = release
+  await assert.rejects(plane.helm('rollback', 'keelson', '1'), /conflict.*\.spec\.replicas/s)
+  assert.equal(await release.replicas(), 4)
+  await plane.helm('rollback', 'keelson', '1', '--force-conflicts')
+  await plane.settled(3)
+  await plane.scale(4)
+  await plane.settled(4)
+})
+
 test('the replica count survives a change of policy, until replicaCount changes', { skip: skipLong }, async () => {
   // Upgrade twice, because only the second is compared with a manifest rendered for `external`.
   await release.upgrade('replicaPolicy=external')
