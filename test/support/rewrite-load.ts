@@ -1,5 +1,8 @@
 /** Clients that write many times a store's quota, without retries, while its current values stay the same size. */
 import assert from 'node:assert/strict'
+import type { TestContext } from 'node:test'
+import type { Archiver } from '../../src/operations/archive/archiver.ts'
+import { createLoggerTo } from '../../src/platform/telemetry/log.ts'
 import { methods, type TestClient } from './client.ts'
 import type { TestCluster } from './cluster.ts'
 import { pollUntil } from './eventually.ts'
@@ -81,6 +84,25 @@ export function assertNoAlarmWasRaised({ running }: TestCluster): void {
     lines.filter(({ msg }) => msg.endsWith('raising alarm')),
     [],
   )
+}
+
+/**
+ * Returns a logger for an archiver, and a check that each of its gaps follows a lost connection. A slow machine can break a
+ * connection, and the events that were in flight on it can be more than a small quota's whole history.
+ */
+export function trackArchiverConnections(t: TestContext) {
+  const warnings: string[] = []
+  const write = (line: string): void => {
+    t.diagnostic(line)
+    warnings.push(line)
+  }
+  const logger = createLoggerTo({ write, close: () => undefined }, { level: 'warn', format: 'json' })
+  const assertNoGapWhileConnected = ({ totals: { gaps, baseSnapshots } }: Archiver): void => {
+    const lost = warnings.filter((line) => line.includes('cannot follow the cluster')).length
+    assert.ok(gaps <= lost, `${gaps} gaps after ${lost} lost connections:\n${warnings.join('')}`)
+    assert.equal(baseSnapshots, gaps + 1)
+  }
+  return { logger, assertNoGapWhileConnected }
 }
 
 export const loadRange = { key: '/load/', rangeEnd: '/load0' } as const

@@ -5,7 +5,6 @@ import { connect } from 'node:http2'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Client } from '../../../src/client/index.ts'
-import { createLoggerTo } from '../../../src/platform/telemetry/log.ts'
 import { fingerprintArchive, fingerprintCluster, openArchive, startArchiver } from '../../support/archive.ts'
 import { methods, StreamReader } from '../../support/client.ts'
 import { type ClusterMember, startCluster, type TestCluster } from '../../support/cluster.ts'
@@ -23,6 +22,7 @@ import {
   type RewriteLoad,
   rewrite,
   smallMemoryFlags,
+  trackArchiverConnections,
 } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
@@ -70,12 +70,7 @@ test(
   async (t) => {
     await using cluster = await startCluster({ args: flags(2 * MiB) })
     const archive = await openArchive(testDirectory(t))
-    let lostConnections = 0
-    const write = (line: string): void => {
-      t.diagnostic(line)
-      if (line.includes('cannot follow the cluster')) lostConnections++
-    }
-    const logger = createLoggerTo({ write, close: () => undefined }, { level: 'warn', format: 'json' })
+    const { logger, assertNoGapWhileConnected } = trackArchiverConnections(t)
     await using running = startArchiver(archive, cluster.endpoints, { logger })
     await running.catchUp()
     await cluster.member(0).client.put('watched', 'now')
@@ -84,10 +79,7 @@ test(
     assert.ok((await moveLeaderDuring(cluster, writing, 10)) > 1)
     await assertKeptWhatFits(cluster, 2 * MiB)
     await running.catchUp()
-    // The events in flight are lost with a connection, and can be more than this quota's whole history.
-    const { gaps, baseSnapshots } = running.archiver.totals
-    assert.ok(gaps <= lostConnections, `${gaps} gaps after ${lostConnections} lost connections`)
-    assert.equal(baseSnapshots, gaps + 1)
+    assertNoGapWhileConnected(running.archiver)
     await using client = new Client({ endpoints: cluster.endpoints })
     assert.deepEqual(await fingerprintArchive(archive, {}), await fingerprintCluster(client))
     const counted = await Promise.all(

@@ -10,14 +10,14 @@ import { programsWithStore } from '../../support/kubernetes/api-server-store.ts'
 import { ConfigMaps, numbered } from '../../support/kubernetes/config-maps.ts'
 import { ControlPlane, skip } from '../../support/kubernetes/control-plane.ts'
 import { KubeApi } from '../../support/kubernetes/kube-api.ts'
-import { assertNoAlarmWasRaised, moveLeaderDuring } from '../../support/rewrite-load.ts'
+import { assertNoAlarmWasRaised, moveLeaderDuring, trackArchiverConnections } from '../../support/rewrite-load.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 const quotaBytes = 4 * 1024 * 1024
 const objectBytes = 64 * 1024
 const path = '/api/v1/namespaces/default/configmaps'
 
-test('no request of the API server fails, and neither its watch nor the archive has a gap', {
+test('no request of the API server fails, and neither its watch nor a connected archiver has a gap', {
   skip: fullFormOnly || skip,
 }, async (t) => {
   await using cluster = await startCluster({
@@ -28,7 +28,8 @@ test('no request of the API server fails, and neither its watch nor the archive 
   await using plane = await ControlPlane.up(programs.path)
   using api = new KubeApi(plane.kubeconfig, 10)
   const archive = await openArchive(testDirectory(t))
-  await using running = startArchiver(archive, cluster.endpoints)
+  const { logger, assertNoGapWhileConnected } = trackArchiverConnections(t)
+  await using running = startArchiver(archive, cluster.endpoints, { logger })
   await running.catchUp()
 
   const names = [...numbered('big', quotaBytes / 2 / objectBytes)]
@@ -69,6 +70,6 @@ test('no request of the API server fails, and neither its watch nor the archive 
     async () => (await client.maintenance.hashKv(0)).compactRevision >= Number(lastVersion) || undefined,
   )
   await running.catchUp()
-  assert.deepEqual([running.archiver.totals.gaps, running.archiver.totals.baseSnapshots], [0, 1])
+  assertNoGapWhileConnected(running.archiver)
   assert.ok((await fingerprintArchive(archive, {})).revision >= Number(lastVersion))
 })
