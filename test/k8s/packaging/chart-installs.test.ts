@@ -17,23 +17,33 @@ async function nodesOfMembers(): Promise<string[]> {
   return (await release.members()).flatMap(({ spec }) => spec.nodeName ?? [])
 }
 
+/** Waits until the command that the notes give for missing pods prints the reason. */
+async function assertNotesLeadTo(notes: string, reason: RegExp): Promise<void> {
+  const [, command = ''] = /^No pods: +kubectl (.*)/m.exec(notes) ?? assert.fail(notes)
+  await eventually(
+    `the command in the notes prints ${reason}`,
+    async () => reason.test(await release.plane.kubectl(...command.split(' '))) || undefined,
+  )
+}
+
 const spreads = [
-  { over: 'host', note: /Each member needs its own node/, why: /anti-affinity/ },
-  { over: 'zone', note: /Members need three zones/, why: /topology spread/ },
+  { over: 'host', why: /anti-affinity/ },
+  { over: 'zone', why: /topology spread/ },
 ]
-for (const { over, note, why } of spreads) {
+for (const { over, why } of spreads) {
   test(`DoNotSchedule with two ${over}s: the third member stays pending until there is a third`, {
     skip,
   }, async (t) => {
     const { plane } = release
     const [last = '', ...others] = (await plane.kubectl('get', 'nodes', '-o', 'name')).trimEnd().split('\n')
     await plane.kubectl('label', '--overwrite', ...others, `pool=${over}`)
-    assert.match(await release.install(idle, `nodeSelector.pool=${over}`, `topologySpread.${over}=DoNotSchedule`), note)
+    const notes = await release.install(idle, `nodeSelector.pool=${over}`, `topologySpread.${over}=DoNotSchedule`)
     t.after(() => release.purge())
     await eventually('two pods are scheduled, and the scheduler explains why the third is not', async () => {
       const refused = (await release.members()).some(({ status }) => why.test(status.conditions?.[0]?.message ?? ''))
       return (refused && (await nodesOfMembers()).length === 2) || undefined
     })
+    await assertNotesLeadTo(notes, why)
     await plane.kubectl('label', '--overwrite', last, `pool=${over}`)
     await eventually('three nodes have a member', async () => new Set(await nodesOfMembers()).size === 3 || undefined)
   })
@@ -46,13 +56,9 @@ test('if a quota rejects all pods, the notes say what to check, and the guide wh
   await plane.kubectl('wait', '--for=jsonpath={.status.used}', 'quota/strict', '--timeout=2m')
   const notes = await release.install(idle)
   t.after(() => release.purge())
-  const [, look = ''] = /^No pods: +kubectl (.*)/m.exec(notes) ?? assert.fail(notes)
   const guide = readFileSync(new URL('../../../docs/guides/kubernetes.md', import.meta.url), 'utf8')
   const [, remedy = ''] = /must specify limits\.cpu[^|]+\| Add `--set (.*?)`/.exec(guide) ?? assert.fail('no remedy')
-  await eventually(
-    'the refusal',
-    async () => /must specify limits\.cpu/.test(await plane.kubectl(...look.split(' '))) || undefined,
-  )
+  await assertNotesLeadTo(notes, /must specify limits\.cpu/)
   assert.deepEqual(await release.members(), [])
   await release.upgrade(remedy)
   await eventually('three pods', async () => (await release.members()).length === 3 || undefined)
