@@ -272,16 +272,20 @@ test('peer TLS is enabled on a running cluster in two upgrades', { skip: skipLon
   const { length: from } = await plane.events()
   const happened = async (reason: string, count: number) =>
     (await plane.events()).slice(from).filter((event) => event.reason === reason).length >= count ? true : undefined
+  /** The event `PodUpdated` marks only the deletion of a pod, and the next step needs its successor. */
+  const podsRecreated = async (): Promise<void> => {
+    for (const count of ['updatedReplicas', 'readyReplicas'])
+      await plane.kubectl('wait', `--for=jsonpath={.status.${count}}=3`, 'statefulset/keelson', '--timeout=3m')
+    await plane.settled(3)
+  }
   await assert.rejects(upgradeStore('tls.peer.mode=auto'), /upgrade with tls\.peer\.transition=true first/)
   await upgradeStore('tls.peer.mode=auto', 'tls.peer.transition=true')
   await eventually('each pod accepts both TLS and plaintext', () => happened('PodUpdated', 3), 240_000)
-  // The event marks only the deletion. A pod that is recreated after the next upgrade would skip one update.
-  await plane.kubectl('wait', '--for=jsonpath={.status.updatedReplicas}=3', 'statefulset/keelson', '--timeout=3m')
-  await plane.settled(3)
+  await podsRecreated()
   await upgradeStore('tls.peer.transition=false')
   await eventually('members have new addresses', () => happened('MemberUpdated', 3), 240_000)
   await eventually('each pod accepts only TLS', () => happened('PodUpdated', 6), 240_000)
-  await plane.settled(3)
+  await podsRecreated()
 })
 
 test('a member whose pod cannot be scheduled is replaced on an available node', {
@@ -300,10 +304,10 @@ test('a member whose pod cannot be scheduled is replaced on an available node', 
   await eventually(
     'the member is replaced and its volume is deleted',
     async () => {
-      const events = (await plane.events())
-        .slice(from)
-        .filter(({ reason }) => /^(MemberReplaced|VolumeDeleted)$/.test(reason))
-      return events.length === 2 ? true : undefined
+      const events = (await plane.events()).slice(from)
+      const steps = events.filter(({ reason }) => /^(MemberReplaced|VolumeDeleted)$/.test(reason))
+      assert.equal(steps.length, 2, JSON.stringify(events))
+      return true
     },
     120_000,
   )
