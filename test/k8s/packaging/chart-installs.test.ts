@@ -17,20 +17,11 @@ async function nodesOfMembers(): Promise<string[]> {
   return (await release.members()).flatMap(({ spec }) => spec.nodeName ?? [])
 }
 
-/** Waits until the command that the notes give for missing pods prints the reason. */
-async function assertNotesLeadTo(notes: string, reason: RegExp): Promise<void> {
-  const [, command = ''] = /^No pods: +kubectl (.*)/m.exec(notes) ?? assert.fail(notes)
-  await eventually(
-    `the command in the notes prints ${reason}`,
-    async () => reason.test(await release.plane.kubectl(...command.split(' '))) || undefined,
-  )
-}
-
 const spreads = [
-  { over: 'host', why: /anti-affinity/ },
-  { over: 'zone', why: /topology spread/ },
+  { over: 'host', note: /Each member needs its own node/, why: /anti-affinity/ },
+  { over: 'zone', note: /Members need three zones/, why: /topology spread/ },
 ]
-for (const { over, why } of spreads) {
+for (const { over, note, why } of spreads) {
   test(`DoNotSchedule with two ${over}s: the third member stays pending until there is a third`, {
     skip,
   }, async (t) => {
@@ -39,11 +30,11 @@ for (const { over, why } of spreads) {
     await plane.kubectl('label', '--overwrite', ...others, `pool=${over}`)
     const notes = await release.install(idle, `nodeSelector.pool=${over}`, `topologySpread.${over}=DoNotSchedule`)
     t.after(() => release.purge())
+    assert.match(notes, note)
     await eventually('two pods are scheduled, and the scheduler explains why the third is not', async () => {
       const refused = (await release.members()).some(({ status }) => why.test(status.conditions?.[0]?.message ?? ''))
       return (refused && (await nodesOfMembers()).length === 2) || undefined
     })
-    await assertNotesLeadTo(notes, why)
     await plane.kubectl('label', '--overwrite', last, `pool=${over}`)
     await eventually('three nodes have a member', async () => new Set(await nodesOfMembers()).size === 3 || undefined)
   })
@@ -56,9 +47,13 @@ test('if a quota rejects all pods, the notes say what to check, and the guide wh
   await plane.kubectl('wait', '--for=jsonpath={.status.used}', 'quota/strict', '--timeout=2m')
   const notes = await release.install(idle)
   t.after(() => release.purge())
+  const [, look = ''] = /^No pods: +kubectl (.*)/m.exec(notes) ?? assert.fail(notes)
   const guide = readFileSync(new URL('../../../docs/guides/kubernetes.md', import.meta.url), 'utf8')
   const [, remedy = ''] = /must specify limits\.cpu[^|]+\| Add `--set (.*?)`/.exec(guide) ?? assert.fail('no remedy')
-  await assertNotesLeadTo(notes, /must specify limits\.cpu/)
+  await eventually(
+    'the refusal',
+    async () => /must specify limits\.cpu/.test(await plane.kubectl(...look.split(' '))) || undefined,
+  )
   assert.deepEqual(await release.members(), [])
   await release.upgrade(remedy)
   await eventually('three pods', async () => (await release.members()).length === 3 || undefined)
