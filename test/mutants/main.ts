@@ -36,6 +36,7 @@ async function runWaiting(): Promise<void> {
   }
 }
 
-await Promise.all(Array.from({ length: availableParallelism() }, runWaiting))
+// Some mutants are detected only by a deadline, and use no processor until then.
+await Promise.all(Array.from({ length: 2 * availableParallelism() + 1 }, runWaiting))
 process.stdout.write(`${killed} of ${selected.length} mutants killed\n`)
 process.exitCode = killed === selected.length ? 0 : 1
