@@ -6,21 +6,20 @@
  * `--full` runs the full form of the selected files, or alone of all files that use `support/full-form.ts`.
  * `--verbose` prints every test, as a run of a single file does. `run/history.ts` describes `--resume` and `--failed`.
  *
- * Most files in `test/` spend most of their time waiting, so more files run concurrently than there are processors.
- * `--test-concurrency=N` overrides the number.
+ * `--test-concurrency=N` sets the number of files that run at once.
  *
  * A file in which no test passes for 15 minutes is treated as hung: it is killed and fails by name, instead of blocking the run.
  * `--test-timeout=MS` overrides the limit.
  */
 import { spawn } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { join, relative, resolve, sep } from 'node:path'
 import { compile } from './run/compile.ts'
 import { describeRun, pending, rerunOptions } from './run/history.ts'
 import { hasVariants, root, sourceFiles, testFiles } from './run/sources.ts'
 import { firstStage, stageOf, stages } from './run/stages.ts'
 import { compiledPath } from './support/compiled.ts'
+import { testFilesAtOnce } from './support/concurrency.ts'
 
 /** The most resource-intensive tests, in descending order. */
 const first = ['test/k8s', 'test/chaos', 'test/clients', 'test/e2e', 'test']
@@ -95,7 +94,7 @@ if (unchecked > 0)
   console.log(`${unchecked} others have not passed on these sources with ${run.variant}: --resume runs them`)
 
 await compile()
-const atOnce = numberOf('--test-concurrency', 2 * availableParallelism() + 1)
+const atOnce = numberOf('--test-concurrency', testFilesAtOnce)
 const timeoutMs = numberOf('--test-timeout', 15 * 60_000)
 const isFiltered = options.some((option) => /^--test-(name-pattern|skip-pattern|only)/.test(option))
 // Node.js treats a file as a test too, and skips it entirely unless its name matches a pattern.

@@ -7,7 +7,7 @@
  * with each of them. A test that hangs does not count as failing.
  */
 import { spawnSync } from 'node:child_process'
-import { availableParallelism } from 'node:os'
+import { testFilesAtOnce } from '../support/concurrency.ts'
 import { root } from '../support/patch.ts'
 import { mutants } from './mutants.ts'
 import { runMutant } from './run-mutant.ts'
@@ -36,7 +36,6 @@ async function runWaiting(): Promise<void> {
   }
 }
 
-// Some mutants are detected only by a deadline, and use no processor until then.
-await Promise.all(Array.from({ length: 2 * availableParallelism() + 1 }, runWaiting))
+await Promise.all(Array.from({ length: testFilesAtOnce }, runWaiting))
 process.stdout.write(`${killed} of ${selected.length} mutants killed\n`)
 process.exitCode = killed === selected.length ? 0 : 1
