@@ -273,7 +273,7 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
       setup:
         'Seven faults each last 4 seconds and 40 seconds. Each client connects to one endpoint, to all endpoints if it can, and through a Service.',
       commands: ['bench -- clients'],
-      minutes: 60,
+      minutes: 50,
       hasChecks: true,
       omit: /^the last release$/,
     },
