@@ -248,6 +248,7 @@ export const rows: readonly Row[] = [
     tests: ['test/e2e/backup/archive.test.ts'],
     kubernetes: ['backup/guides'],
   },
+  { paths: guides('undo.md'), kubernetes: ['api/deleted-namespace'] },
   { paths: guides('kubernetes'), tests: ['test/helm/gitops'], kubernetes: ['packaging/guide'] },
   { paths: guides('backup.md'), kubernetes: ['packaging/guide'] },
   { paths: guides('access.md', 'kubernetes-production.md'), kubernetes: ['security/access-guide'] },

@@ -137,16 +137,24 @@ export class ControlPlane implements AsyncDisposable {
 
   /** Until `resumeApi`, the API server accepts connections but never responds. */
   async suspendApi(): Promise<void> {
-    process.kill(await this.#apiPid(), 'SIGSTOP')
+    process.kill(await this.#pidOf('kube-apiserver'), 'SIGSTOP')
   }
 
   async resumeApi(): Promise<void> {
-    process.kill(await this.#apiPid(), 'SIGCONT')
+    process.kill(await this.#pidOf('kube-apiserver'), 'SIGCONT')
   }
 
-  async #apiPid(): Promise<number> {
+  /** Kills kube-controller-manager, and returns the command line that starts it again. */
+  async killControllers(): Promise<string[]> {
+    const pid = await this.#pidOf('kube-controller-manager')
+    const command = await readFile(`/proc/${pid}/cmdline`, 'utf8')
+    process.kill(pid, 'SIGKILL')
+    return command.split('\0').slice(0, -1)
+  }
+
+  async #pidOf(program: string): Promise<number> {
     // The file holds the pid and the process's start time.
-    const [pid] = (await readFile(join(this.#work, 'pids', 'kube-apiserver'), 'utf8')).split(' ')
+    const [pid] = (await readFile(join(this.#work, 'pids', program), 'utf8')).split(' ')
     return Number(pid)
   }
 
