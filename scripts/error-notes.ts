@@ -44,7 +44,7 @@ const availability = {
 
 // biome-ignore format: one row for each error
 const space = {
-  NoSpace: ['Maybe', 'The store has reached its quota or its memory budget. As in etcd, the write that crosses the quota is applied', `${runbook('Quota nearly full')}, ${runbook('Memory nearly full')}`],
+  NoSpace: ['Maybe', 'The store has reached its quota or its memory budget. As in etcd, the write that crosses the quota is applied', '[Clear the alarm](../guides/capacity.md#clear-a-nospace-alarm)'],
   QuotaExceeded: ['No', 'The write would exceed the size or key limit of a prefix', runbook('Prefix quota nearly full')],
   QuotaRateExceeded: ['No', 'The prefix has used up its [write rate](../guides/access.md#write-rate)', 'Retry after a pause, or raise the rate'],
   RequestTooLarge: ['No', 'The request exceeds `--max-request-bytes`', raiseRequestLimit],
