@@ -3,9 +3,13 @@ import { Writable } from 'node:stream'
 
 const descriptor = 1
 
-/** Returns standard output. `process.stdout` ignores a short write to a file, so a full disk could cut the last output without an error. */
+/**
+ * Returns standard output. For a file or a device, that is not `process.stdout`, which ignores a short write, and discards what is
+ * written to a block device. A full disk could then cut the output without an error.
+ */
 export function openStandardOutput(): Writable {
-  if (!fstatSync(descriptor).isFile()) return process.stdout
+  const stats = fstatSync(descriptor)
+  if (stats.isFIFO() || stats.isSocket() || process.stdout.isTTY) return process.stdout
   return new Writable({
     write(chunk: Buffer, _encoding, done) {
       try {

@@ -147,3 +147,10 @@ test('keelsonctl fails if a file takes only a part of its output', async () => {
   assert.notEqual(status, 0)
   assert.match(stderr, /^Error: .*EFBIG/)
 })
+
+test('keelsonctl reports a full device without a stack trace', { skip }, async () => {
+  const args = ['-c', 'exec "$0" "$1" --help >/dev/full', process.execPath, keelsonctlProgram]
+  const { status, stderr } = await runCommand('sh', args)
+  assert.notEqual(status, 0)
+  assert.match(stderr, /^Error: .*ENOSPC.*\n$/)
+})
