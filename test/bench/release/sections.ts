@@ -279,8 +279,11 @@ export const sectionGroups: Readonly<Record<string, Sections>> = {
     },
     damage: {
       title: 'Damaged files',
-      setup: 'Each trial damages one file of one member of three.',
-      commands: ['chaos -- damage --seed 894330754 --trials 300', 'chaos -- damage --seed 1 --trials 50 --etcd'],
+      setup: "Each trial damages one file of one member of three. Keelson runs on the image's RocksDB.",
+      commands: [
+        'suite -- image-engine chaos -- damage --seed 400870133 --trials 300',
+        'chaos -- damage --seed 1 --trials 50 --etcd',
+      ],
       minutes: 25,
     },
     'largest-store': {
