@@ -18,3 +18,8 @@ export function runKeelsonctl(
     env: { ...minimalEnv, ...longTimeoutEnv, ...options.env },
   })
 }
+
+/** Returns a shell script in which `commands` can call this build's `keelsonctl` by name. */
+export function scriptWithKeelsonctl(commands: string): string {
+  return `keelsonctl() { "${process.execPath}" "${keelsonctlProgram}" "$@"; }\n${commands}`
+}

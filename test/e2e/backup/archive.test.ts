@@ -16,7 +16,7 @@ import { etcdutlProgram } from '../../support/etcd-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fullFormOnly, isFullForm } from '../../support/full-form.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
-import { keelsonctlProgram, runKeelsonctl } from '../../support/run-keelsonctl.ts'
+import { keelsonctlProgram, runKeelsonctl, scriptWithKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { noS3, S3Server } from '../../support/s3-server.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 import { runInProcess } from '../cli/in-process.ts'
@@ -102,9 +102,8 @@ test('the commands of the guides undo a deletion in etcd, and etcd starts from t
   await client.kv.compact(header.revision)
 
   const runShell = async (commands: string): Promise<string> => {
-    const shell = `keelsonctl() { "${process.execPath}" "${keelsonctlProgram}" "$@"; }\n${commands}`
     const variables = { ...env, BEFORE: before, REVISION: String(wanted.revision) }
-    return (await run('bash', ['-ec', shell], { cwd, env: variables })).stdout
+    return (await run('bash', ['-ec', scriptWithKeelsonctl(commands)], { cwd, env: variables })).stdout
   }
   assert.match(await runShell(freeSpace), /^Generation 2 begins at revision .*No generation has expired/s)
   await archiver.stop()

@@ -7,7 +7,7 @@ import { guideSections } from '../../support/kubernetes/guide-commands.ts'
 import { LoggedProcess } from '../../support/logged-process.ts'
 import { minimalEnv } from '../../support/minimal-env.ts'
 import { commandOutput } from '../../support/run-command.ts'
-import { keelsonctlProgram, longTimeoutEnv } from '../../support/run-keelsonctl.ts'
+import { longTimeoutEnv, scriptWithKeelsonctl } from '../../support/run-keelsonctl.ts'
 import { testDirectory } from '../../support/temporary-directory.ts'
 
 const heading = 'Bring back a namespace that an API server stored'
@@ -35,8 +35,7 @@ test('a revert brings back the objects of one deleted namespace, and keeps later
   await using plane = await ControlPlane.up(store.programs)
   const cwd = testDirectory(t)
   const env = { ...minimalEnv, ...longTimeoutEnv, KEELSONCTL_ENDPOINTS: store.cluster.member(0).endpoint }
-  const keelsonctl = `keelsonctl() { "${process.execPath}" "${keelsonctlProgram}" "$@"; }`
-  const shell = (command: string) => commandOutput('bash', ['-ec', `${keelsonctl}\n${command}`], { cwd, env })
+  const shell = (command: string) => commandOutput('bash', ['-ec', scriptWithKeelsonctl(command)], { cwd, env })
   const inShop = (command: string) => plane.kubectl('--namespace=shop', ...command.split(' '))
   const listObjects = () =>
     inShop('get deployments,replicasets,services,secrets,pvc -o=jsonpath={.items[*].metadata.uid}')
