@@ -19,6 +19,7 @@ import {
   SourceChanges,
   type SourceChangesInit,
 } from '../../generated/keelson/replica.ts'
+import type { CallOptions } from '../../operations/follower/connection.ts'
 import { NotSent } from '../../operations/follower/errors.ts'
 import type { RemoteCluster } from '../../operations/follower/remote-cluster.ts'
 import type { RemoteMember } from '../../operations/follower/remote-member.ts'
@@ -151,7 +152,8 @@ export class WriteRouter {
       const source = await local.whileState(isUnchanged, this.#remote().member())
       if (source === undefined) return undefined
       this.#checkNotAbandoned(origin)
-      const forwarded = await local.whileState((now) => !isLostAfter(state, now), send(source, request))
+      const sending = send(source, request, { timeoutMs: local.member.limits.requestTimeoutMs })
+      const forwarded = await local.whileState((now) => !isLostAfter(state, now), sending)
       if (forwarded === undefined) throw new RequestError('Timeout')
       return forwarded
     } catch (error) {
@@ -207,25 +209,25 @@ function isLostAfter(sentIn: ReplicaState, now: ReplicaState): boolean {
   return now.version > sentIn.version && acceptsWrites(now) && now.isSourceLost
 }
 
-async function send(source: RemoteMember, request: DataWrite): Promise<ForwardedWrite> {
+async function send(source: RemoteMember, request: DataWrite, options: CallOptions): Promise<ForwardedWrite> {
   switch (request.case) {
     case 'put':
-      return { result: toPutResult(await source.call(KvService.methods.put, request.value)) }
+      return { result: toPutResult(await source.call(KvService.methods.put, request.value, options)) }
     case 'deleteRange':
-      return { result: toDeleteRangeResult(await source.call(KvService.methods.deleteRange, request.value)) }
+      return { result: toDeleteRangeResult(await source.call(KvService.methods.deleteRange, request.value, options)) }
     case 'txn':
-      return { result: toTxnResult(await source.call(KvService.methods.txn, request.value)) }
+      return { result: toTxnResult(await source.call(KvService.methods.txn, request.value, options)) }
     case 'compaction': {
-      const revision = revisionOf(await source.call(KvService.methods.compact, request.value))
+      const revision = revisionOf(await source.call(KvService.methods.compact, request.value, options))
       return { result: { revision, finished: Promise.resolve() }, changes: { compactRevision: request.value.revision } }
     }
     case 'leaseGrant': {
-      const response = await source.call(LeaseService.methods.leaseGrant, request.value)
+      const response = await source.call(LeaseService.methods.leaseGrant, request.value, options)
       const lease = { id: response.id, ttlSeconds: response.ttl }
       return { result: { ...lease, revision: revisionOf(response) }, changes: { leases: [lease] } }
     }
     case 'leaseRevoke': {
-      const revision = revisionOf(await source.call(LeaseService.methods.leaseRevoke, request.value))
+      const revision = revisionOf(await source.call(LeaseService.methods.leaseRevoke, request.value, options))
       return { result: { revision }, changes: { revokedLeases: [request.value.id] } }
     }
   }
