@@ -18,7 +18,9 @@ import {
 } from '../../support/rewrite-load.ts'
 import { runKeelsonctl } from '../../support/run-keelsonctl.ts'
 
-const args = [...smallMemoryFlags, '--compact-to-fit=if-new', '--bcrypt-cost=4']
+/** A request waits until a compaction has deleted 120,000 revisions, which can take more than 15 seconds on a busy machine. */
+const longRequestTimeout = '--election-timeout=30000'
+const args = [...smallMemoryFlags, longRequestTimeout, '--compact-to-fit=if-new', '--bcrypt-cost=4']
 const full = { skip: fullFormOnly }
 const firstKey = '/load/000000000'
 
