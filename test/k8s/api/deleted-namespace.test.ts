@@ -35,7 +35,8 @@ test('a revert brings back the objects of one deleted namespace, and keeps later
   await using plane = await ControlPlane.up(store.programs)
   const cwd = testDirectory(t)
   const env = { ...minimalEnv, ...longTimeoutEnv, KEELSONCTL_ENDPOINTS: store.cluster.member(0).endpoint }
-  const shell = (command: string) => commandOutput('bash', ['-ec', scriptWithKeelsonctl(command)], { cwd, env })
+  const shell = (command: string, variables = {}) =>
+    commandOutput('bash', ['-ec', scriptWithKeelsonctl(command)], { cwd, env: { ...env, ...variables } })
   const inShop = (command: string) => plane.kubectl('--namespace=shop', ...command.split(' '))
   const listObjects = () =>
     inShop('get deployments,replicasets,services,secrets,pvc -o=jsonpath={.items[*].metadata.uid}')
@@ -51,14 +52,17 @@ test('a revert brings back the objects of one deleted namespace, and keeps later
   await plane.kubectl('patch', 'pv', volume, '--patch={"spec":{"persistentVolumeReclaimPolicy":"Retain"}}')
   const deletedVolume = await volumeOf('deleted')
   const objects = await listObjects()
-  await shell('keelsonctl snapshot save backup.snap')
 
   await plane.kubectl('delete', 'namespace', 'shop', 'shop-2')
   await plane.kubectl('wait', `pv/${deletedVolume}`, '--for=delete', '--timeout=120s')
   await plane.kubectl('create', 'configmap', 'later')
+  const steps = guideSections('undo.md').get(heading) ?? assert.fail(heading)
+  const [save = '', history = '', ...reverts] = steps.flatMap((step) => ('command' in step ? [step.command] : []))
+  await shell(save)
+  // The oldest change is listed last, and created the namespace.
+  const marking = (await shell(history)).trim().split('\n').at(-2) ?? assert.fail('the history is too short')
   const controllers = await plane.killControllers()
-  for (const step of guideSections('undo.md').get(heading) ?? assert.fail(heading))
-    if ('command' in step) await shell(step.command)
+  for (const command of reverts) await shell(command, { REVISION: String(Number.parseInt(marking, 10) - 1) })
   await using _restarted = new LoggedProcess(controllers)
 
   await inShop('wait pvc/deleted --for=jsonpath={.status.phase}=Lost --timeout=120s')
