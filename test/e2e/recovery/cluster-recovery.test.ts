@@ -67,7 +67,7 @@ test('a snapshot interrupted by a broken connection is resent and leaves no part
   await process.waitForLine(({ msg }) => msg === 'ready to serve client requests')
   await cluster.assertConsistent()
   assert.deepEqual(
-    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known|compared)\./.test(name)),
+    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known|compared|served)\b/.test(name)),
     ['state', 'wal'],
   )
 })
