@@ -62,9 +62,9 @@ async function measureBackgroundScrub(run: Run, { client, running }: ClusterMemb
     const seconds = await secondsOf(work)
     return (100 * (cpuSeconds([running.pid]) - before)) / seconds
   }
-  // The merges and the index checkpoint that follow the fill must not count as idle time.
-  await wait(10)
-  const idle = await percentDuring(() => wait(10))
+  // The merges, the index checkpoint and the garbage collections that follow the fill must not count as idle time.
+  await wait(30)
+  const idle = await percentDuring(() => wait(20))
   const first = await client.call(scrub, { start: true, background: true })
   const startMs = performance.now()
   const scrubbing = await percentDuring(async () => {
