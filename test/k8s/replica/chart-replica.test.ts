@@ -114,7 +114,7 @@ test('a release follows etcd while it is scaled, and is then promoted', { skip }
   const [promote = '', forget = '', upgrade = '', rollout = '', ...more] = rest
   assert.deepEqual(more, [])
   // On a busy machine, the replica can lag too far for the first attempt.
-  await eventually('the promotion', () => shell(promote), 60_000)
+  await eventually('the promotion', () => shell(promote), limitMs)
   await assert.rejects(source.kv.put('late', 'no'), /corrupt/)
   await replica.kv.put('promoted', 'yes')
 
