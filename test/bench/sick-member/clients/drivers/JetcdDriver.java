@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 public final class JetcdDriver implements Runnable {
   private static final Map<String, Client> CLIENTS = new ConcurrentHashMap<>();
   private static final ByteSequence VALUE = ByteSequence.from("value", UTF_8);
+  /** One for each member. With the default of two, a waiting call survives a rolling restart only by chance. */
+  private static final int RETRIES = 3;
 
   private final JsonObject command;
   /** Completes when jetcd gives up the command's watch or lease. It may continue after an error. */
@@ -51,7 +53,8 @@ public final class JetcdDriver implements Runnable {
     switch (command.getString("operation")) {
       case "connect" -> {
         var urls = command.getJsonArray("endpoints").stream().map(endpoint -> "http://" + endpoint);
-        CLIENTS.put(command.getString("connection"), Client.builder().endpoints(urls.toArray(String[]::new)).build());
+        var builder = Client.builder().endpoints(urls.toArray(String[]::new)).retryMaxAttempts(RETRIES);
+        CLIENTS.put(command.getString("connection"), builder.build());
       }
       case "put" -> await(client.getKVClient().put(key, VALUE));
       case "get" -> await(client.getKVClient().get(key));
