@@ -5,6 +5,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AlarmAction, AlarmType } from '../../../src/generated/etcdserverpb/maintenance.ts'
+import { memberNames } from '../../../src/server/member/data-files.ts'
 import { changeOldestValue } from '../../support/change-value.ts'
 import { methods } from '../../support/client.ts'
 import { startCluster } from '../../support/cluster.ts'
@@ -66,8 +67,9 @@ test('a snapshot interrupted by a broken connection is resent and leaves no part
   await process.waitForLine(({ msg }) => msg === 'applied database snapshot')
   await process.waitForLine(({ msg }) => msg === 'ready to serve client requests')
   await cluster.assertConsistent()
+  const isRecord = (name: string): boolean => /^(lock|known|compared)\./.test(name) || name === memberNames.servedRecord
   assert.deepEqual(
-    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !/^(lock|known|compared|served)\b/.test(name)),
+    (await readdir(join(behind.dataDir, 'member'))).filter((name) => !isRecord(name)),
     ['state', 'wal'],
   )
 })

@@ -91,7 +91,7 @@ test('every member rejects, also after a restart, and so does another standby', 
   const dataDir = join(testDirectory(t), 'data')
   const saved = await runKeelsonctl(['snapshot', 'save', file, endpoints])
   assert.equal(saved.status, 0, saved.stderr)
-  assert.match(saved.stderr, /^Warning: a standby has fenced this cluster/)
+  assert.match(saved.stderr, /^Warning: a standby has fenced this cluster.*\n$/)
   await runKeelsonctl(['snapshot', 'restore', file, `--data-dir=${dataDir}`])
   await using restored = await KeelsonProcess.start({ dataDir })
   await using atRestored = connect(restored.endpoint)
