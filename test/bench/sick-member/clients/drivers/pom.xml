@@ -5,14 +5,15 @@
   <groupId>keelson</groupId>
   <artifactId>jetcd-driver</artifactId>
   <version>0</version>
-  <!-- jetcd's Vert.x and gRPC require different series of Netty, which do not work together. -->
   <dependencyManagement>
     <dependencies>
+      <!-- jetcd asks for 4.5.32, which not every Maven mirror serves. -->
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpc</artifactId>
         <version>4.5.38</version>
       </dependency>
+      <!-- jetcd's Vert.x and gRPC require different series of Netty, which do not work together. -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
